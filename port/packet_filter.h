@@ -66,7 +66,14 @@ struct Ruleset {
   // An IPv4 address of this node. Clients of a masqueraded service at 127.0.0.1 get it as their
   // source, so that they reach backends on other nodes, and no link has to take loopback packets.
   std::optional<Ip> loopback_source = {};
+  std::vector<Cidr> added_pod_cidrs = {};  // They count as pod_cidr.
 
+  bool is_pod_address(const Ip& address) const {
+    bool is_inside = pod_cidr.contains(address);
+    for (const Cidr& added : added_pod_cidrs)
+      is_inside = is_inside || added.contains(address);
+    return is_inside;
+  }
   bool is_cluster_address(const Ip& address) const {
     bool is_inside = service_cidr.contains(address);
     for (const Cidr& added : added_cidrs)

@@ -76,7 +76,7 @@ struct EncryptionRules {
   std::string link;
   std::string pod_link;
   Ip control_address;
-  Networks cluster;
+  std::vector<Cidr> cluster;  // all Pod ranges
   Networks own;
   std::vector<Cidr> unencrypted = {};  // the Pod ranges that may use other links
   // For IPv4 and IPv6, the longest prefix of a peer's range. Traffic is noted by such networks.

@@ -9,6 +9,7 @@
 #include "node/network/overlap.h"
 #include "port/linux/disk.h"
 #include "port/linux/netlink/links.h"
+#include "port/linux/random.h"
 
 namespace coracle::cli {
 
@@ -32,6 +33,10 @@ std::vector<Cidr> ranges_in_use(const Config& config, std::string_view member, s
 void check_host_network(const Config& config, std::vector<port_linux::Finding>& findings) {
   port_linux::RouteLinks host;
   std::vector<Cidr> ranges = ranges_in_use(config, "clusterCidr", config.cluster_cidr);
+  port_linux::RealDisk disk;
+  port_linux::KernelRandom random;
+  for (const Cidr& range : cluster::cached_pod_ranges(disk, random, config.data_dir))
+    ranges.push_back(range);
   port_linux::Finding firewall{"firewall", "", false, true, {}, {}};
   for (const Cidr& pods : ranges) {
     const Result<std::string> chain = host.find_forward_drop(pods, config.bridge);

@@ -5,10 +5,13 @@
 #include <optional>
 
 #include "api/kind.h"
+#include "api/network/added_pod_ranges.h"
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/log.h"
+#include "client/memory.h"
 #include "cluster/damaged_file.h"
+#include "cluster/recovery/node_cache.h"
 #include "config/ip6_defaults.h"
 #include "port/may_exist.h"
 
@@ -64,11 +67,13 @@ std::string contradiction(const api::State& state, const Config& config) {
   const std::string dns_ip = cluster_ip(state, "kube-system", "kube-dns");
   if (!dns_ip.empty() && parse_ip(dns_ip) != parse_ip(config.cluster_dns))
     return join({"the cluster's DNS is at ", dns_ip, ", not ", config.cluster_dns});
+  const std::vector<Cidr> added = api::added_pod_ranges(state);
   std::string found;
   api::for_each(state, api::kNode, {}, [&](const api::ObjectRef& node) {
     json::Tree tree;
     for (const json::Node pods : node->parse(tree)["spec"]["podCIDRs"]) {
       if (!is_outside(pods.string(), config.cluster_cidr)) continue;
+      if (api::is_within(added, parse_cidr(pods.string()).value_or(Cidr()))) continue;
       found = join({"the Pod network ", pods.string(), " of node ", node->name(), " is outside ",
                     config.cluster_cidr});
     }
@@ -136,6 +141,18 @@ Result<> save_networks(port::Disk& disk, const Config& config) {
   if (written) written = write_if_changed(disk, config.data_dir + kNetworksCopyFile, copy);
   if (!written)
     LOG(kWarn, "cluster: cannot write the networks' copy", kv("error", written.error().message));
+  return {};
+}
+
+std::vector<Cidr> cached_pod_ranges(port::Disk& disk,
+                                    port::Random& random,
+                                    const std::string& data_dir) {
+  auto objects = read_node_cache(disk, random, data_dir);
+  if (!objects) objects = client::read_memory(disk, data_dir + "/memory");
+  if (!objects) return {};
+  for (const api::ObjectRef& object : *objects) {
+    if (std::vector<Cidr> added = api::added_pod_ranges(*object); !added.empty()) return added;
+  }
   return {};
 }
 

@@ -6,9 +6,11 @@
 #include <string>
 
 #include "api/client.h"
+#include "base/ip.h"
 #include "base/result.h"
 #include "config/config.h"
 #include "port/disk.h"
+#include "port/random.h"
 
 namespace coracle::cluster {
 
@@ -24,5 +26,10 @@ Result<> load_networks(port::Disk& disk, Config& config);
 Result<> check_networks(const api::State& state, port::Disk& disk, const Config& config);
 // Writes what is missing or out of date.
 Result<> save_networks(port::Disk& disk, const Config& config);
+
+// The added Pod ranges, as this agent or server has last cached them.
+std::vector<Cidr> cached_pod_ranges(port::Disk& disk,
+                                    port::Random& random,
+                                    const std::string& data_dir);
 
 }  // namespace coracle::cluster

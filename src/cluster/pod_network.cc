@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "api/kind.h"
+#include "api/network/added_pod_ranges.h"
 #include "api/pod_cidrs.h"
 
 namespace coracle::cluster {
@@ -34,11 +35,11 @@ std::optional<Networks> first_free_pod_network(const api::State& state, const Ne
       taken.push_back(range);
   });
   Networks parts;
-  for (const Cidr& whole : ranges_of(cluster)) {
-    const std::optional<Cidr> part = first_free(whole, taken);
-    if (!part) return std::nullopt;
-    parts.set(*part);
+  for (const Cidr& whole : api::all_pod_ranges(state, cluster)) {
+    if (parts.of_family(whole.is_ip6())) continue;
+    if (const std::optional<Cidr> part = first_free(whole, taken)) parts.set(*part);
   }
+  if (ranges_of(parts).size() != ranges_of(cluster).size()) return std::nullopt;
   return parts;
 }
 

@@ -288,7 +288,10 @@ Result<std::string> api_vip_url(const Config& config) {
   return vip ? "https://" + host_and_port(vip->text(), std::to_string(config.port)) : std::string();
 }
 
-Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& links) {
+Result<Layout> make_layout(const Config& config,
+                           port::Disk& disk,
+                           port::Links& links,
+                           const std::optional<Networks>& assigned) {
   Layout layout;
   layout.node_name = TRY(find_node_name(config, disk));
   TRY(check_labels(config.node_label));
@@ -305,6 +308,7 @@ Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& 
   layout.service_cidr = TRY(networks("service-cidr", config.service_cidr));
   layout.cluster_dns = TRY(address("cluster-dns", config.cluster_dns));
   TRY(check_networks(layout));
+  if (assigned) layout.node_cidr = *assigned;
   TRY(find_node_ip(config, disk, links, layout));
   TRY(read_bind_address(config, layout));
   layout.api_vip = TRY(parse_api_vip(config));
@@ -339,7 +343,7 @@ Result<> check_new_ranges(const Config& config,
       layout.cluster_cidr.six == layout.node_cidr.six)
     LOG(kWarn,
         "daemon: cluster-cidr has room for only one node, since each takes a /64; for more, create "
-        "the cluster with a /48");
+        "the cluster with a /48, or add a Pod range");
   const port::NetworkState state = TRY(host.read_state());
   for (const auto& [option, networks] : {std::pair{"cluster-cidr", &layout.cluster_cidr},
                                          std::pair{"service-cidr", &layout.service_cidr}}) {

@@ -41,7 +41,11 @@ struct Layout {
   std::vector<Ip> server_addresses;       // addresses in it
 };
 
-Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& links);
+// `assigned` is the Node's Pod range. Unlike node-cidr, it may lie in a range that was added later.
+Result<Layout> make_layout(const Config& config,
+                           port::Disk& disk,
+                           port::Links& links,
+                           const std::optional<Networks>& assigned = {});
 // Before a new cluster is created: its ranges cannot be changed later, so they must not hold an
 // address or router of this host.
 Result<> check_new_ranges(const Config& config,

@@ -111,6 +111,7 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
       clients.node, std::move(devices));
   chosen.devices = devices_.get();
   attachments_ = make_attachments(machine_, config_, layout);
+  attachments_->use_pod_ranges_of(clients.proxy.state());
   chosen.attachments = attachments_.get();
   if (!role.is_server) drop_restricted_labels(clients.node.state(), chosen);
   start_static_pods(layout, clients.node);

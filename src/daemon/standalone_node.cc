@@ -72,7 +72,7 @@ Result<> StandaloneNode::use_cache() {
     cache_.put(object);
   const std::optional<Networks> pods = own_pod_range(cache_, config_.node_name);
   if (!pods) return fail(Code::kNotFound, "it has no Pod range for this node");
-  config_.node_cidr = pods->text();
+  config_.node_cidr.clear();
   config_ = TRY(cluster::with_settings(config_, cluster::agent_settings(cache_)));
   return {};
 }
@@ -110,7 +110,8 @@ void StandaloneNode::on_alarm(port::Timer&) {
 }
 
 Result<> StandaloneNode::start_node() {
-  const Layout layout = TRY(make_layout(config_, machine_.disk(), machine_.links()));
+  const Layout layout = TRY(make_layout(config_, machine_.disk(), machine_.links(),
+                                        own_pod_range(cache_, config_.node_name)));
   TRY(node_->set_up_links(layout));
   return node_->start(layout, {*this, *this, *this, *this},
                       {.is_confirmed = false, .is_standalone = true});

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/network/added_pod_ranges.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/sort.h"
@@ -46,6 +47,11 @@ void PeerRoutes::start() {
   const Result<std::vector<Cidr>> present = links_.routes_via_gateways();
   for (const Cidr& route : present ? *present : std::vector<Cidr>())
     routes_[route] = Ip();  // of before: its gateway is not known
+  read_nodes();
+}
+
+void PeerRoutes::read_nodes() {
+  pod_ranges_ = api::all_pod_ranges(client_.state(), pods_);
   api::for_each(client_.state(), api::kNode, {}, [this](const api::ObjectRef& node) {
     on_change({api::ChangeType::kAdded, node->version(), {}, node});
   });
@@ -59,8 +65,11 @@ void PeerRoutes::on_change(const api::Change& change) {
   if (&object.kind() == &api::kEndpointSlice && object.name() == "kubernetes" &&
       !client_.forwarded_server().empty())
     clock_.at_turn_end(*this);
+  if (&object.kind() == &api::kServiceCIDR &&
+      api::all_pod_ranges(client_.state(), pods_) != pod_ranges_)
+    read_nodes();
   if (&object.kind() != &api::kNode) return;
-  ClusterNode node = read_cluster_node(object, pods_);
+  ClusterNode node = read_cluster_node(object, pod_ranges_);
   if (change.type == api::ChangeType::kDeleted) {
     if (peers_.erase(node.name) > 0) pacer_.request();
     return;
@@ -124,7 +133,8 @@ PathInputs PeerRoutes::path_inputs(const Host& host) const {
           vxlan_,
           relay,
           parse_ip(host_of(client_.forwarded_server())),
-          host.tunnelled};
+          host.tunnelled,
+          pod_ranges_};
 }
 
 std::vector<ChosenPath> PeerRoutes::choose_paths(const PathInputs& inputs) const {

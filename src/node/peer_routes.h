@@ -49,6 +49,7 @@ class PeerRoutes final : api::Feed, port::TurnEnd, port::Alarm {
     bool crosses_nat = false;
   };
 
+  void read_nodes();
   void on_change(const api::Change& change) override;
   void on_turn_end() override;
   void on_alarm(port::Timer&) override { on_turn_end(); }
@@ -68,6 +69,7 @@ class PeerRoutes final : api::Feed, port::TurnEnd, port::Alarm {
   port::Links& links_;
   ClusterNode self_;
   const Networks pods_;
+  std::vector<Cidr> pod_ranges_;  // with the added ones
   PeerTunnel* const tunnel_;
   PodEncryption* const encryption_;
   const TunnelOptions vxlan_;

@@ -128,7 +128,7 @@ void DnsServer::on_alarm(port::Timer& timer) {
 // The gateway is reachable from the node's own network as well; strangers get no resolver.
 bool DnsServer::is_served(const port::Endpoint& from) const {
   const std::optional<Ip> address = parse_ip(from.host);
-  return address && (options_.zone.pod_cidr.around(*address) || is_loopback(*address));
+  return address && (is_loopback(*address) || zone_.pod_range_around(*address));
 }
 
 void DnsServer::on_datagram(std::string_view bytes, const port::Endpoint& from) {

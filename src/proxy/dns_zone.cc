@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "api/network/added_pod_ranges.h"
 #include "api/network/service_ranges.h"
 #include "base/bytes.h"
 #include "proxy/plan.h"
@@ -141,7 +142,7 @@ std::optional<DnsAnswer> DnsZone::answer(const DnsQuestion& question) {
   const std::optional<Ip> address = reverse_address(labels);
   if (!address) return std::nullopt;
   std::optional<Cidr> cidr = options_.service_cidr.around(*address);
-  if (!cidr) cidr = options_.pod_cidr.around(*address);
+  if (!cidr) cidr = pod_range_around(*address);
   for (const Cidr& added :
        cidr ? std::vector<Cidr>() : api::added_service_ranges(client_.state())) {
     if (added.contains(*address)) cidr = added;
@@ -153,6 +154,14 @@ std::optional<DnsAnswer> DnsZone::answer(const DnsQuestion& question) {
   Found found = find_reverse(*address, true);
   if (!found.exists) return std::nullopt;
   return choose(std::move(found), question, question.name);
+}
+
+std::optional<Cidr> DnsZone::pod_range_around(const Ip& address) const {
+  if (const std::optional<Cidr> configured = options_.pod_cidr.around(address)) return configured;
+  for (const Cidr& added : api::added_pod_ranges(client_.state())) {
+    if (added.contains(address)) return added;
+  }
+  return std::nullopt;
 }
 
 bool DnsZone::is_local(const DnsLabels& name) const {

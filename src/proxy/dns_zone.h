@@ -33,6 +33,7 @@ class DnsZone {
   // has that name as the data of its last record.
   std::optional<DnsAnswer> answer(const DnsQuestion& question);
   bool is_local(const DnsLabels& name) const;  // of the cluster, a host entry or a Node
+  std::optional<Cidr> pod_range_around(const Ip& address) const;
   // The zone's own answer to any question that nothing else answers.
   const std::string& origin() const { return origin_; }
 

@@ -5,6 +5,7 @@
 #include <list>
 #include <utility>
 
+#include "api/network/added_pod_ranges.h"
 #include "api/network/service_ranges.h"
 #include "api/pod/host_ports.h"
 #include "api/quarantine/quarantine.h"
@@ -275,6 +276,9 @@ void ServiceProxy::apply(Family& family) {
   if (!family.service_cidr.is_ip6()) ruleset.loopback_source = options_.gateway;
   for (const Cidr& added : added_cidrs_) {
     if (added.is_ip6() == family.service_cidr.is_ip6()) ruleset.added_cidrs.push_back(added);
+  }
+  for (const Cidr& added : api::added_pod_ranges(client_.state())) {
+    if (added.is_ip6() == family.pod_cidr.is_ip6()) ruleset.added_pod_cidrs.push_back(added);
   }
   std::vector<const port::VirtualService*> wanted;
   const auto add = [&](const std::vector<port::VirtualService>& services) {

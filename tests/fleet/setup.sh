@@ -6,7 +6,7 @@
 CORACLE=$BUILD_DIR/coracle  # not the build for tests, since memory is measured
 RESULTS=${RESULTS:-$WORK/figures.jsonl}
 SIMULATED_NETWORK=172.31.0.0/16
-ALL_FAMILIES=(--cluster-cidr 10.64.0.0/12)
+ALL_FAMILIES=()  # IPv4 with the default ranges
 REAL=$(wc -w <<< "$AGENTS") SIMULATED=0 WORKLOADS=0 MARKS=0 HERDS=()
 
 figure() { note "fleet.$1" "$2" "$3"; echo "fleet.$1: $2 $3"; }
@@ -26,6 +26,7 @@ wait_slowly() {
 
 prepare_fleet() {
   local n
+  k annotate servicecidr kubernetes coracle.io/pod-cidrs=10.64.0.0/12 > /dev/null
   ip route add local $SIMULATED_NETWORK dev lo
   for n in $SERVERS $AGENTS; do
     host "$n" ip route add $SIMULATED_NETWORK via 172.30.0.254

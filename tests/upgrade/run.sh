@@ -20,7 +20,7 @@ if [ "${RELEASE:-50f4532}" = 50f4532 ]; then
     one-of-three-is-rolled-back tunnels-pass-servers-of-the-release running-pods-of-the-release-are-adopted
     devices-outlast-an-upgrade-and-its-reversal)
 else
-  names+=(an-upgrade-adopts-settings-and-repairs-ranges)
+  names+=(an-upgrade-adopts-settings-and-repairs-ranges added-pod-ranges-need-upgraded-nodes)
 fi
 [ $# = 1 ] || names=("${@:2}")
 [ "${2:-}" != fixture ] || names=(the-release-writes-the-fixture)

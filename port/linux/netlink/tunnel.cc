@@ -34,7 +34,8 @@ struct NeighbourList {
 };
 
 // Ends with the IPv4 range, or with the IPv6 range folded to 32 bits. That keeps the ranges of a
-// cluster apart, since they differ within 32 adjacent bits.
+// cluster apart, since they differ within 32 adjacent bits. Admission refuses an added range that
+// would collide.
 Ip tunnel_gateway6(const port::TunnelPeer& peer) {
   Ip::Bytes bytes{0xfe, 0x80};
   const Ip network = peer.pods.primary().network();

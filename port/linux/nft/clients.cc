@@ -54,7 +54,7 @@ bool is_stale(const port::Ruleset& ruleset, std::string_view key, std::string_vi
       [](const port::VirtualService& s, const port::VirtualPort& wanted) { return s.at < wanted; });
   if (service == services.end() || service->at != at || service->affinity_seconds == 0) return true;
   // The node itself is taken for one from outside: it may have to choose again.
-  const bool pod = ruleset.pod_cidr.contains(*Ip::of(key.substr(0, bytes)));
+  const bool pod = ruleset.is_pod_address(*Ip::of(key.substr(0, bytes)));
   const std::vector<port::Backend>& backends = pod ? service->for_inside() : service->backends;
   return !std::binary_search(backends.begin(), backends.end(), backend);
 }

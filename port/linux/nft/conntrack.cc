@@ -93,7 +93,7 @@ bool is_stale(const port::Ruleset& ruleset, const Flow& flow) {
   if (target != nullptr) return !leads_there(*target);
   if (ruleset.is_cluster_address(flow.to.address)) return true;
   const Ip& end = flow.answers.address;
-  if (flow.led && (end == flow.to.address || !ruleset.pod_cidr.contains(end))) return false;
+  if (flow.led && (end == flow.to.address || !ruleset.is_pod_address(end))) return false;
   const port::VirtualPort node_port{family_of(ruleset.pod_cidr).any, flow.to.transport,
                                     flow.to.port};
   // What is not led began before its port was: a device that never pauses would go on in vain for

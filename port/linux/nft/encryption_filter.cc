@@ -36,15 +36,25 @@ void add_control_rules(NftBatch& batch, const port::EncryptionRules& rules) {
 
 void add_encryption_rules(NftBatch& batch,
                           const port::EncryptionRules& rules,
-                          const Cidr& cluster,
+                          const std::vector<Cidr>& cluster,
                           const Cidr& own) {
   const auto rule = [&](const NftChain& chain) { return NftRuleText(batch, chain.name); };
   const auto add = [&](const NftRuleText& text) { batch.add_rule(text.get()); };
-  const uint8_t prefix = rules.prefixes[cluster.is_ip6()];
+  const auto from_outside = [&](NftRuleText&& text) -> NftRuleText& {
+    for (const Cidr& range : cluster)
+      text.source_address().not_in(range);
+    return text;
+  };
+  const auto to_outside = [&](NftRuleText&& text) -> NftRuleText& {
+    for (const Cidr& range : cluster)
+      text.if_destination_not_in(range);
+    return text;
+  };
+  const uint8_t prefix = rules.prefixes[own.is_ip6()];
 
   // A peer reaches Pods, and not the networks behind this node.
-  add(rule(kDecrypted).source_address().not_in(cluster).drop());
-  add(rule(kDecrypted).if_destination_not_in(cluster).drop());
+  add(from_outside(rule(kDecrypted)).drop());
+  add(to_outside(rule(kDecrypted)).drop());
   add(rule(kDecrypted)
           .source_address()
           .to_network(prefix)
@@ -53,18 +63,17 @@ void add_encryption_rules(NftBatch& batch,
   add(rule(kDecrypted).if_destination_not_in(own).do_not_track());
 
   add(rule(kArriving).if_entering_by(rules.link).go_to(kDecrypted.name));
-  add(rule(kArriving).source_address().not_in(cluster).accept());
+  add(from_outside(rule(kArriving)).accept());
   add(rule(kArriving).if_entering_by(rules.pod_link).if_source_in(own).accept());
 
   // Peers accept no other source than a Pod range.
-  add(rule(kTunnelSource)
-          .if_leaving_by(rules.link)
-          .if_destination_in(cluster)
-          .source_address()
-          .not_in(cluster)
-          .masquerade());
+  for (const Cidr& range : cluster)
+    add(from_outside(rule(kTunnelSource))
+            .if_leaving_by(rules.link)
+            .if_destination_in(range)
+            .masquerade());
 
-  add(rule(kDeparting).if_destination_not_in(cluster).accept());
+  add(to_outside(rule(kDeparting)).accept());
   add(rule(kDeparting).if_destination_in(own).accept());
   add(rule(kDeparting)
           .if_leaving_by(rules.link)
@@ -74,7 +83,7 @@ void add_encryption_rules(NftBatch& batch,
   add(rule(kDeparting).if_leaving_by(rules.link).accept());
 
   for (const Cidr& range : rules.unencrypted) {
-    if (range.is_ip6() != cluster.is_ip6()) continue;
+    if (range.is_ip6() != own.is_ip6()) continue;
     add(rule(kArriving).if_source_in(range).accept());
     add(rule(kDeparting).if_destination_in(range).accept());
   }
@@ -103,7 +112,10 @@ Result<> NftEncryptionFilter::apply(const port::EncryptionRules& rules) {
   const bool is_same = std::exchange(applied_, std::nullopt) == rules;
   for (const bool is_ip6 : {false, true}) {
     const Family& family = is_ip6 ? kIpv6 : kIpv4;
-    const std::optional<Cidr>& cluster = rules.cluster.of_family(is_ip6);
+    std::vector<Cidr> cluster;
+    for (const Cidr& range : rules.cluster) {
+      if (range.is_ip6() == is_ip6) cluster.push_back(range);
+    }
     const std::optional<Cidr>& own = rules.own.of_family(is_ip6);
     if ((is_ip6 && !own) || (is_same && session_.is_intact(family, kEncryptionTable))) continue;
     NftBatch batch(family, 0, kEncryptionTable);
@@ -113,7 +125,7 @@ Result<> NftEncryptionFilter::apply(const port::EncryptionRules& rules) {
     for (const NftChain& chain : {kArriving, kTunnelSource, kDeparting, kDecrypted})
       batch.add_chain(chain);
     if (!is_ip6) add_control_rules(batch, rules);
-    if (cluster && own) add_encryption_rules(batch, rules, *cluster, *own);
+    if (!cluster.empty() && own) add_encryption_rules(batch, rules, cluster, *own);
     TRY(session_.commit_whole_table(batch));
   }
   applied_ = rules;

@@ -140,6 +140,7 @@ Result<> NftTable::apply_all(const port::Ruleset& ruleset) {
   const Shape needed = shape_of(ruleset.services);
   const bool fits = applied_ && applied_->service_cidr == ruleset.service_cidr &&
                     applied_->added_cidrs == ruleset.added_cidrs &&
+                    applied_->added_pod_cidrs == ruleset.added_pod_cidrs &&
                     applied_->loopback_source == ruleset.loopback_source &&
                     applied_->pod_cidr == ruleset.pod_cidr && shape_.covers(needed) && is_intact;
   Leftovers leftovers;

@@ -162,6 +162,12 @@ void add_loopback_rules(NftBatch& batch, const Ip& source) {
   batch.add_rule(reply.if_dnat().set_destination(localhost).get());
 }
 
+std::vector<Cidr> pod_cidrs_of(const port::Ruleset& ruleset) {
+  std::vector<Cidr> all = ruleset.added_pod_cidrs;
+  all.push_back(ruleset.pod_cidr);
+  return all;
+}
+
 // Links with a small MTU often lose the ICMP messages that path MTU discovery depends on.
 void add_mss_rules(NftBatch& batch, const Cidr& pods) {
   NftRuleText from(batch, "refuse_forward");
@@ -215,12 +221,14 @@ void add_entrance(NftBatch& batch,
 // An answer that is out of its connection's window is not translated back. Whoever gets it does not
 // know the sender, and would reset the connection to a Service (kubernetes/kubernetes#74839). Pods
 // may answer to clients outside past the node that these asked: there it is right as it is.
-void add_lost_rules(NftBatch& batch, const Cidr& pods) {
+void add_lost_rules(NftBatch& batch, const port::Ruleset& ruleset, const Cidr& pods) {
   NftRuleText input(batch, "refuse_input");
   batch.add_rule(input.if_lost().if_tcp().if_source_in(pods).drop().get());
-  NftRuleText forward(batch, "refuse_forward");
-  forward.if_lost().if_tcp().if_source_in(pods).if_destination_in(pods);
-  batch.add_rule(forward.drop().get());
+  for (const Cidr& to : pod_cidrs_of(ruleset)) {
+    NftRuleText forward(batch, "refuse_forward");
+    forward.if_lost().if_tcp().if_source_in(pods).if_destination_in(to);
+    batch.add_rule(forward.drop().get());
+  }
 }
 
 void add_refuse_rules(NftBatch& batch, const Shape& shape) {
@@ -267,7 +275,10 @@ void add_postrouting_rules(NftBatch& batch, const port::Ruleset& ruleset, const 
   // Who comes from outside to a cluster address knows this node as the way there: a pod of another
   // node would answer past it.
   NftRuleText guest(batch, "postrouting");
-  guest.if_dnat().if_leaving().source_address().not_in(ruleset.pod_cidr);
+  guest.if_dnat().if_leaving();
+  const std::vector<Cidr> pod_cidrs = pod_cidrs_of(ruleset);
+  for (const Cidr& pods : pod_cidrs)
+    guest.source_address().not_in(pods);
   batch.add_rule(guest.original_destination().in_set(kAddressSet).masquerade().get());
   NftRuleText hidden(batch, "postrouting");
   load_original_port(hidden.if_dnat(), Entrance::kAddress);
@@ -284,11 +295,15 @@ void add_postrouting_rules(NftBatch& batch, const port::Ruleset& ruleset, const 
     if_was_not_to_cluster_address(own.if_dnat().if_leaving(), ruleset);
     batch.add_rule(own.if_from_this_node().masquerade().get());
   }
-  NftRuleText leaving(batch, "postrouting");
-  leaving.if_source_in(ruleset.pod_cidr).if_destination_not_in(ruleset.pod_cidr);
-  for (const Cidr& added : ruleset.added_cidrs)
-    leaving.if_destination_not_in(added);
-  batch.add_rule(leaving.if_destination_not_in(ruleset.service_cidr).masquerade().get());
+  for (const Cidr& from : pod_cidrs) {
+    NftRuleText leaving(batch, "postrouting");
+    leaving.if_source_in(from);
+    for (const Cidr& pods : pod_cidrs)
+      leaving.if_destination_not_in(pods);
+    for (const Cidr& added : ruleset.added_cidrs)
+      leaving.if_destination_not_in(added);
+    batch.add_rule(leaving.if_destination_not_in(ruleset.service_cidr).masquerade().get());
+  }
 }
 
 }  // namespace
@@ -371,8 +386,10 @@ void add_frame(NftBatch& batch, const port::Ruleset& ruleset, const Shape& shape
   if (!shape.sources.empty()) add_source_rules(batch, shape);
   if (shape.node_ports && ruleset.loopback_source)
     add_loopback_rules(batch, *ruleset.loopback_source);
-  add_lost_rules(batch, ruleset.pod_cidr);
-  add_mss_rules(batch, ruleset.pod_cidr);
+  for (const Cidr& pods : pod_cidrs_of(ruleset)) {
+    add_lost_rules(batch, ruleset, pods);
+    add_mss_rules(batch, pods);
+  }
   add_refuse_rules(batch, shape);
   add_postrouting_rules(batch, ruleset, shape);
 }

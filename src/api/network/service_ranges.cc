@@ -30,10 +30,16 @@ std::vector<Cidr> service_cidr_ranges(json::Node service_cidr) {
   return ranges;
 }
 
-std::string service_range_problem(const Cidr& range, const Networks& pods) {
+std::string service_range_problem(const Cidr& range,
+                                  const Networks& pods,
+                                  const std::vector<Cidr>& added_pods) {
   for (const Cidr& special : kSpecialRanges) {
     if (ranges_overlap(range, special))
       return join({range.text(), " overlaps the reserved range ", special.text()});
+  }
+  for (const Cidr& added : added_pods) {
+    if (ranges_overlap(range, added))
+      return join({range.text(), " overlaps the Pod range ", added.text()});
   }
   const std::optional<Cidr>& own = pods.of_family(range.is_ip6());
   if (!own || !ranges_overlap(range, *own)) return {};

@@ -18,7 +18,9 @@ inline constexpr std::string_view kInvalidServiceRange = "InvalidRange";
 std::vector<Cidr> service_cidr_ranges(json::Node service_cidr);
 
 // Why no Service may have an address in `range`; empty if it may.
-std::string service_range_problem(const Cidr& range, const Networks& pods);
+std::string service_range_problem(const Cidr& range,
+                                  const Networks& pods,
+                                  const std::vector<Cidr>& added_pods = {});
 
 // What a node routes and proxies beside service-cidr: sorted, unique, of both families. They may
 // overlap each other and service-cidr. A range that is being deleted still counts.

@@ -14,6 +14,7 @@
 #include "apiserver/admission/node_encryption.h"
 #include "apiserver/admission/node_restriction.h"
 #include "apiserver/admission/pod_admission.h"
+#include "apiserver/admission/pod_ranges.h"
 #include "apiserver/admission/pod_security.h"
 #include "apiserver/admission/quotas.h"
 #include "apiserver/admission/rbac_admission.h"
@@ -204,6 +205,7 @@ constexpr AdmissionRule kWholeRules[] = {
     {"ImagePolicy", &api::kConfigMap, true, true, admit_image_policy},
     {"NamespaceLifecycle", nullptr, true, false, claim_containers},
     {"PodNetworks", &api::kNode, true, true, claim_pod_networks},
+    {"PodNetworks", &api::kServiceCIDR, true, true, admit_pod_ranges},
     {"PoolAddresses", &api::kService, true, true, claim_pool_addresses},
     {"NetworkWarnings", nullptr, true, true, warn_of_network_settings},
     {"ResourceQuota", nullptr, true, true, admit_quota},
@@ -259,6 +261,7 @@ Result<> admit_delete(Parts& parts, Request& request) {
       if (request.name == name) return forbidden(request, "this namespace may not be deleted");
     }
   }
+  if (request.kind == &api::kServiceCIDR) TRY(admit_service_cidr_delete(parts, request));
   if (request.kind == &api::kNode) warn_about_member(parts, request);
   return admit_node_delete(parts, request);
 }

@@ -3,9 +3,11 @@
 
 #include <set>
 
+#include "api/network/added_pod_ranges.h"
 #include "api/network/address_pool.h"
 #include "api/network/balancer_annotations.h"
 #include "api/network/node_addresses.h"
+#include "api/network/service_ranges.h"
 #include "api/pod_cidrs.h"
 #include "apiserver/resources/node_ranges.h"
 #include "apiserver/server.h"
@@ -26,6 +28,23 @@ void claim_range(const Cidr& range, uint64_t since, std::vector<store::Claim>& c
   claims.push_back({"podCIDR/unusual", is_usual ? 0 : 1, is_usual ? 0 : 1, since});
 }
 
+// A node may remember, and the allocator may just have chosen, a part of a range that was removed.
+// As upstream, an administrator may set any range.
+std::string claim_added_ranges(Parts& parts, Request& request, const std::vector<Cidr>& wanted) {
+  const Networks configured = parse_networks(parts.options.pod_cidr).value_or(Networks());
+  for (const Cidr& range : wanted) {
+    if (!configured.of_family(range.is_ip6()) || configured.around(range.address)) continue;
+    if (api::is_within(api::added_pod_ranges(parts.store), range)) {
+      request.claims.push_back({api::storage_key(api::kServiceCIDR, {}, api::kDefaultServiceCidr),
+                                0, 0, parts.store.delivered_version()});
+    } else if (!request.user.node().empty() ||
+               request.user.name == "system:kube-controller-manager") {
+      return join({range.text(), " is outside the cluster's Pod ranges"});
+    }
+  }
+  return {};
+}
+
 std::vector<Ip> ingress_ips(json::Node service) {
   std::vector<Ip> all;
   for (const json::Node ingress : service["status"]["loadBalancer"]["ingress"]) {
@@ -41,7 +60,8 @@ Result<> claim_pod_networks(Parts& parts, Request& request) {
   if (wanted.empty() || wanted == api::pod_ranges(request.old["spec"])) return {};
   for (const Cidr& range : wanted)
     claim_range(range, parts.store.delivered_version(), request.claims);
-  const std::string problem = parts.node_ranges.find_conflict(request.name, wanted);
+  std::string problem = parts.node_ranges.find_conflict(request.name, wanted);
+  if (problem.empty()) problem = claim_added_ranges(parts, request, wanted);
   if (problem.empty()) return {};
   return with_reason(conflict("nodes", request.name, problem), api::kRangeTaken);
 }

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/conditions.h"
+#include "api/network/added_pod_ranges.h"
 #include "api/network/service_ranges.h"
 #include "apiserver/resources/service_families.h"
 #include "base/bytes.h"
@@ -203,7 +204,7 @@ void ServiceAddresses::update_range(const api::Object& object, bool exists) {
   if (api::find_condition(root["status"], "Ready")["status"].string() == "False") return;
   std::vector<Cidr> ranges = api::service_cidr_ranges(root);
   for (const Cidr& range : ranges) {
-    if (!api::service_range_problem(range, pods_).empty()) return;
+    if (!api::service_range_problem(range, pods_, api::added_pod_ranges(store_)).empty()) return;
   }
   added_[name] = std::move(ranges);
 }

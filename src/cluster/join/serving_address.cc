@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/credential_records.h"
+#include "api/network/added_pod_ranges.h"
 #include "base/bytes.h"
 #include "pki/certificate.h"
 
@@ -39,6 +40,7 @@ std::vector<Ip> serving_addresses(std::string_view source, const ServerAddresses
     const std::optional<Networks> networks = parse_networks(*text);
     if (networks && networks->around(*address)) return {};
   }
+  if (api::is_within(api::added_pod_ranges(servers.state), *address)) return {};
   return {*address};
 }
 

@@ -4,6 +4,7 @@
 // same part twice.
 #include <algorithm>
 
+#include "api/network/added_pod_ranges.h"
 #include "api/pod_cidrs.h"
 #include "base/bytes.h"
 #include "base/ip.h"
@@ -28,7 +29,11 @@ class Parts {
         prefix_(api::node_prefix(whole)),
         count_(uint64_t{1} << std::min(prefix_ - whole.prefix, 63)) {}
 
-  void take(const Cidr& part) { taken_.emplace_back(part.network(), part.prefix); }
+  bool is_ip6() const { return whole_.is_ip6(); }
+  void take(const Cidr& part) {
+    if (whole_.contains(part) || part.contains(whole_))
+      taken_.emplace_back(part.network(), part.prefix);
+  }
   // After the last take().
   std::optional<Cidr> next() {
     if (at_ == 0) sort(taken_);
@@ -54,6 +59,25 @@ class Parts {
   size_t passed_ = 0;
 };
 
+std::optional<Cidr> next_part(std::vector<Parts>& networks, bool is_ip6) {
+  for (Parts& parts : networks) {
+    if (parts.is_ip6() != is_ip6) continue;
+    if (const std::optional<Cidr> part = parts.next()) return part;
+  }
+  return std::nullopt;
+}
+
+// It has joined or gone back to its release after a range was added.
+api::Plan report_old_release(const Now& now, const std::string& name) {
+  api::Plan plan;
+  const api::ObjectRef node = now.state.get(api::kNode, {}, name);
+  if (node && api::ignores_added_pod_ranges(*node))
+    plan.notes.push_back(
+        {node, true, "PodRangesIgnored",
+         "Release 0.1.0 cannot use or reach the added Pod ranges; upgrade this node"});
+  return plan;
+}
+
 std::string patch_of(const Networks& part) {
   json::Tree tree;
   const json::Node patch = tree.make_object();
@@ -62,28 +86,33 @@ std::string patch_of(const Networks& part) {
 }
 
 // A Node that has a part of one family only keeps it so: podCIDRs do not change.
-Result<api::Plan> plan_parts(const Now& now, const api::Key&) {
+Result<api::Plan> plan_parts(const Now& now, const api::Key& key) {
+  if (!key.name.empty()) return report_old_release(now, key.name);
   api::Plan plan;
   const std::optional<Networks> whole = parse_networks(now.pod_cidr);
   if (!whole) return plan;
-  Parts parts(whole->four.value_or(Cidr()));
-  Parts parts6(whole->six.value_or(Cidr()));
+  std::vector<Parts> networks;
+  for (const Cidr& range : api::all_pod_ranges(now.state, *whole))
+    networks.emplace_back(range);
   std::vector<api::ObjectRef> bare;
   for (const auto& [name, node] : now.census.nodes()) {
     if (node.part) {
-      if (node.part->four) parts.take(*node.part->four);
-      if (node.part->six) parts6.take(*node.part->six);
+      for (Parts& parts : networks) {
+        if (const std::optional<Cidr>& part = node.part->of_family(parts.is_ip6()))
+          parts.take(*part);
+      }
     } else if (node.exists && bare.size() < kNodesAtOnce) {
       bare.push_back(now.state.get(api::kNode, {}, name));
     }
   }
   for (const api::ObjectRef& node : bare) {
     if (!node || node->deleting()) continue;
-    const Networks part{whole->four ? parts.next() : std::nullopt,
-                        whole->six ? parts6.next() : std::nullopt};
+    const Networks part{next_part(networks, false), next_part(networks, true)};
     if ((whole->four && !part.four) || (whole->six && !part.six)) {
       plan.notes.push_back({node, true, "CIDRNotAvailable",
-                            join({"Node ", node->name(), " status is now: CIDRNotAvailable"})});
+                            join({"Node ", node->name(), " status is now: CIDRNotAvailable; no ",
+                                  whole->four && !part.four ? "IPv4" : "IPv6",
+                                  " range is free: ", api::how_to_add_pod_range(now.state)})});
       continue;
     }
     plan.calls.push_back(merge_patch_call(parse(node), patch_of(part)));
@@ -91,13 +120,20 @@ Result<api::Plan> plan_parts(const Now& now, const api::Key&) {
   return plan;
 }
 
-// Only a Node without its part, or one that gives its part back, is of interest.
-void wake_all_nodes(const News& change, const api::State&, Keys& keys) {
+// Only a Node without its part, or one that gives its part back, needs an allocation.
+void wake_all_nodes(const News& change, const api::State& state, Keys& keys) {
+  if (api::ignores_added_pod_ranges(*change.after) && !api::added_pod_ranges(state).empty())
+    keys.insert({&api::kNode, {}, std::string(change.after->name())});
   const bool has_part = contains(change.after->text(), "\"podCIDR\":\"");
   if (!has_part || change.type == api::ChangeType::kDeleted) keys.insert({&api::kNode, {}, {}});
 }
 
-constexpr Watch kWatches[] = {{&api::kNode, wake_all_nodes}};
+void wake_by_pod_ranges(const News&, const api::State&, Keys& keys) {
+  keys.insert({&api::kNode, {}, {}});
+}
+
+constexpr Watch kWatches[] = {{&api::kNode, wake_all_nodes},
+                              {&api::kServiceCIDR, wake_by_pod_ranges}};
 
 }  // namespace
 

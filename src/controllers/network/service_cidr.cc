@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/conditions.h"
+#include "api/network/added_pod_ranges.h"
 #include "api/network/service_ranges.h"
 #include "api/skim.h"
 #include "base/bytes.h"
@@ -62,7 +63,9 @@ api::ConditionValue readiness_of(const Now& now, const Parsed& range) {
   const std::vector<Cidr> ranges = api::service_cidr_ranges(range.node);
   const Networks pods = parse_networks(now.pod_cidr).value_or(Networks{});
   for (const Cidr& each : ranges) {
-    if (std::string problem = api::service_range_problem(each, pods); !problem.empty())
+    if (std::string problem =
+            api::service_range_problem(each, pods, api::added_pod_ranges(now.state));
+        !problem.empty())
       return {"Ready", "False", api::kInvalidServiceRange, std::move(problem)};
   }
   if (!pods.six && std::ranges::all_of(ranges, &Cidr::is_ip6))

@@ -1,10 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/agent/agent_commands.h"
 
+#include "api/network/added_pod_ranges.h"
 #include "control/agent_status.h"
 #include "control/health.h"
 
 namespace coracle::daemon {
+
+namespace {
+
+std::string missing_pod_range(ApiConnection& connection, const std::string& node) {
+  const api::State& known = connection.client().state();
+  if (connection.is_foreign() || !known.get(api::kNode, {}, node) || own_pod_range(known, node))
+    return {};
+  return "the Node waits for its Pod range; if none is free, " + api::how_to_add_pod_range(known);
+}
+
+}  // namespace
 
 Result<> AgentCommands::listen() {
   return control_.listen(state_.platform.network(), control::control_path(state_.config.run_dir));
@@ -29,6 +41,8 @@ Result<std::string> AgentCommands::answer(const std::vector<std::string>& words)
 Result<std::string> AgentCommands::health() {
   if (!connection_.is_healthy() || !connection_.client().complete())
     return fail(Code::kUnavailable, "this agent is not connected to a server");
+  if (std::string why = missing_pod_range(connection_, state_.layout.node_name); !why.empty())
+    return fail(Code::kUnavailable, std::move(why));
   TRY(node_.check_runtime());
   TRY(control::check_node_health(connection_.client().state(), state_.layout.node_name,
                                  control::read_boot_id(state_.platform.disk())));
@@ -36,7 +50,8 @@ Result<std::string> AgentCommands::health() {
 }
 
 std::string AgentCommands::status() {
-  const client::Connection now = connection_.status();
+  client::Connection now = connection_.status();
+  if (now.problem.empty()) now.problem = missing_pod_range(connection_, state_.layout.node_name);
   const control::AgentFacts facts{state_.layout.node_name, now.server,  now.is_up,
                                   now.is_refused,          now.problem, state_.config.data_dir,
                                   connection_.is_foreign()};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/agent/remote_node.h"
 
+#include "api/network/added_pod_ranges.h"
 #include "api/network/pod_encryption.h"
 #include "base/blocking.h"
 #include "base/log.h"
@@ -76,8 +77,10 @@ void RemoteNode::try_to_start() {
   if (!client_.complete() && (!options_.has_cache || wait_for_servers_->armed())) return;
   if (!client_.state().get(api::kNode, {}, state_.layout.node_name)) return create_node_object();
   const std::optional<Networks> pods = own_pod_range(client_.state(), state_.layout.node_name);
-  if (!pods && connection_.is_foreign() && stage_ != Stage::kWaitingForPodRange)
-    LOG(kInfo, "daemon: waiting for the Node's spec.podCIDR");
+  if (!pods && stage_ != Stage::kWaitingForPodRange)
+    LOG(kInfo, "daemon: waiting for the Node's spec.podCIDR",
+        kv("if-it-lasts", connection_.is_foreign() ? "check --allocate-node-cidrs"
+                                                   : api::how_to_add_pod_range(client_.state())));
   stage_ = Stage::kWaitingForPodRange;
   if (!pods) return;
   if (cached_range_ && *cached_range_ != *pods) log_range_change(*cached_range_, *pods);

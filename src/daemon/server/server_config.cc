@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/server/server_config.h"
 
+#include "api/network/added_pod_ranges.h"
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -34,6 +35,21 @@ Result<store::Timing> timing_of(std::string_view name) {
   if (name == "fast") return store::kFastDisks;
   return fail(Code::kBadRequest,
               join({"timing: invalid value \"", name, "\": expected flash or fast"}));
+}
+
+// Only a value that this server is about to store can stop it.
+Result<> check_new_addresses(const api::State& state, const cluster::SettingValues& values) {
+  for (const Cidr& range : api::added_pod_ranges(state)) {
+    for (const auto& [name, words] : values) {
+      if (name != "api-vip" && name != "load-balancer-pool") continue;
+      const Result<api::AddressPool> addresses = api::AddressPool::parse(words);
+      if (addresses && addresses->overlaps(range) &&
+          cluster::stored_settings(state).values[name] != words)
+        return fail(Code::kBadRequest, join({name, ": overlaps the Pod range ", range.text(),
+                                             "; use addresses of the nodes' LAN"}));
+    }
+  }
+  return {};
 }
 
 }  // namespace
@@ -93,7 +109,9 @@ void ServerConfig::add_founding_settings(store::Store& store) {
 }
 
 Result<bool> ServerConfig::adopt_settings(store::Store& store) {
-  Result<Config> adopted = try_settings(cluster::cluster_settings(store, given_settings_));
+  const cluster::SettingValues values = cluster::cluster_settings(store, given_settings_);
+  TRY(check_new_addresses(store, values));
+  Result<Config> adopted = try_settings(values);
   if (!adopted || cluster::settings_in_force(*adopted) == cluster::settings_in_force(config_))
     return false;
   config_ = std::move(*adopted);
@@ -122,9 +140,7 @@ bool ServerConfig::find_pod_range(store::Store& store) {
 }
 
 Result<> ServerConfig::follow_gateway(cluster::Host host) {
-  Config with_range = config_;
-  with_range.node_cidr = layout_.node_cidr.text();
-  layout_ = TRY(make_layout(with_range, host.disk(), host.links()));
+  layout_ = TRY(make_layout(config_, host.disk(), host.links(), layout_.node_cidr));
   return {};
 }
 

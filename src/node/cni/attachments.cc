@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/network/added_pod_ranges.h"
 #include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/search.h"
@@ -56,7 +57,11 @@ class Attachments::Job final : public port::Job {
         step_(std::exchange(entry.next, Step::kNone)),
         record_(std::exchange(entry.record, {})),
         network_namespace_(entry.network_namespace),
-        after_failure_(after_failed_delete(entry.failed_deletes + 1)) {}
+        after_failure_(after_failed_delete(entry.failed_deletes + 1)) {
+    if (owner.state_ == nullptr) return;
+    for (const Cidr& range : api::added_pod_ranges(*owner.state_))
+      node_.cluster_ranges.push_back(range);
+  }
 
   void run() override {
     CniCalls calls(node_, *runner_, uid_);
@@ -69,7 +74,7 @@ class Attachments::Job final : public port::Job {
 
  private:
   Attachments& owner_;
-  const CniNode node_;
+  CniNode node_;
   const std::string uid_;
   const std::shared_ptr<port::PluginRunner> runner_;
   const Step step_;

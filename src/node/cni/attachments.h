@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "api/client.h"
 #include "node/cni/cni_calls.h"
 #include "port/clock.h"
 #include "port/jobs.h"
@@ -33,6 +34,7 @@ class Attachments final : port::Alarm {
   Attachments& operator=(const Attachments&) = delete;
 
   const CniNode& node() const { return node_; }
+  void use_pod_ranges_of(const api::State& state) { state_ = &state; }
   void start(Listener& listener);  // reads the records, once the Pods are adopted
   void check_attached();           // for lost interfaces and DHCP daemons
 
@@ -67,6 +69,7 @@ class Attachments final : port::Alarm {
   const CniNode node_;
   port::Clock& clock_;
   port::JobQueues& queues_;
+  const api::State* state_ = nullptr;
   Listener* listener_ = nullptr;
   std::unique_ptr<port::Timer> timer_;
   std::map<std::string, Entry> entries_;  // by the Pod's UID

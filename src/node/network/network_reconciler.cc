@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/network/added_pod_ranges.h"
 #include "api/network/service_ranges.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -161,7 +162,7 @@ Result<> NetworkReconciler::remove_former_gateways(const port::LinkState& bridge
       bridge_addresses({kProvisionalPodRange, kProvisionalPodRange6});
   for (const Cidr& address : bridge.addresses) {
     const bool was_ours = std::ranges::count(provisional, address) > 0 ||
-                          options_.cluster_cidr.around(address.address);
+                          api::is_within(pod_ranges(), address.address);
     if (was_ours && !options_.node_cidr.around(address.address))
       TRY(ports_.host.remove_address(options_.bridge, address));
   }
@@ -253,8 +254,13 @@ void NetworkReconciler::repair_pods(const port::NetworkState& state, NetworkStat
   }
 }
 
+std::vector<Cidr> NetworkReconciler::pod_ranges() const {
+  return client_ == nullptr ? ranges_of(options_.cluster_cidr)
+                            : api::all_pod_ranges(client_->state(), options_.cluster_cidr);
+}
+
 void NetworkReconciler::check_host(const port::NetworkState& state, NetworkStatus& status) {
-  for (const Cidr& pods : ranges_of(options_.cluster_cidr)) {
+  for (const Cidr& pods : pod_ranges()) {
     const Result<std::string> chain = ports_.host.find_forward_drop(pods, options_.bridge);
     if (!chain) retry_->arm(ports_.clock.now() + kRepairAgain);
     if (!chain || chain->empty()) continue;
@@ -262,14 +268,15 @@ void NetworkReconciler::check_host(const port::NetworkState& state, NetworkStatu
                 join({"the firewall's chain \"", *chain, "\" drops the traffic of Pods; ",
                       forward_drop_remedy(options_.bridge)}));
   }
-  for (const auto& [option, networks] : {std::pair{"cluster-cidr ", &options_.cluster_cidr},
-                                         std::pair{"service-cidr ", &options_.service_cidr}}) {
-    for (const Cidr& range : ranges_of(*networks)) {
-      if (const std::optional<Overlap> overlap = find_overlap(state, options_.bridge, range))
-        add_warning(status, "RangeOverlap",
-                    join({option, range.text(), " overlaps ", overlap->text}));
-    }
-  }
+  const auto check_overlap = [&](std::string_view name, const Cidr& range) {
+    if (const std::optional<Overlap> overlap = find_overlap(state, options_.bridge, range))
+      add_warning(status, "RangeOverlap", join({name, range.text(), " overlaps ", overlap->text}));
+  };
+  for (const Cidr& range : pod_ranges())
+    check_overlap(options_.cluster_cidr.around(range.address) ? "cluster-cidr " : "the Pod range ",
+                  range);
+  for (const Cidr& range : ranges_of(options_.service_cidr))
+    check_overlap("service-cidr ", range);
 }
 
 }  // namespace coracle::node

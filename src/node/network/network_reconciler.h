@@ -59,7 +59,7 @@ class NetworkReconciler final : port::Alarm, api::Feed {
   NetworkReconciler(const NetworkReconciler&) = delete;
   NetworkReconciler& operator=(const NetworkReconciler&) = delete;
 
-  void follow_service_ranges(api::Client& client);  // those that ServiceCIDRs add
+  void follow_service_ranges(api::Client& client);  // and the added Pod ranges
   void use_pods(const NetworkedPods& pods) { pods_ = &pods; }
   // An error is also in status(). An overlap with the host's networks is only there.
   Result<> reconcile();
@@ -76,6 +76,7 @@ class NetworkReconciler final : port::Alarm, api::Feed {
   Result<> repair_added_routes(const port::NetworkState& state, NetworkStatus& status);
   void on_change(const api::Change& change) override;
   void repair_pods(const port::NetworkState& state, NetworkStatus& status);
+  std::vector<Cidr> pod_ranges() const;  // of the cluster
   void check_host(const port::NetworkState& state, NetworkStatus& status);
 
   NetworkPorts ports_;

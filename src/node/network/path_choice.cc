@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/network/added_pod_ranges.h"
 #include "api/network/agent_link.h"
 #include "api/pod_cidrs.h"
 
@@ -30,7 +31,11 @@ bool holds_any(const Cidr& range, const std::vector<Ip>& addresses) {
   return std::ranges::any_of(addresses, [&](const Ip& each) { return range.contains(each); });
 }
 
-ClusterNode read_cluster_node(const api::Object& object, const Networks& cluster) {
+bool PathInputs::is_pod_address(const Ip& address) const {
+  return cluster.around(address) || api::is_within(pod_ranges, address);
+}
+
+ClusterNode read_cluster_node(const api::Object& object, std::span<const Cidr> cluster) {
   json::Tree tree;
   const json::Node root = object.parse(tree);
   ClusterNode node{std::string(object.name())};
@@ -38,8 +43,7 @@ ClusterNode read_cluster_node(const api::Object& object, const Networks& cluster
   node.role = api::encryption_role(root);
   node.record = api::wireguard_record(object);
   for (const Cidr& range : ranges_of(api::pod_cidrs(root).value_or(Networks()))) {
-    const std::optional<Cidr>& whole = cluster.of_family(range.is_ip6());
-    if (whole && whole->contains(range)) node.pods.set(range);
+    if (api::is_within(cluster, range)) node.pods.set(range);
   }
   for (const json::Node each : root["status"]["addresses"]) {
     const std::optional<Ip> address = parse_ip(each["address"].string());
@@ -73,7 +77,7 @@ ChosenPath choose_path(const PathInputs& inputs, const ClusterNode& peer) {
   // The address of a node behind NAT is no way to it, and may be a stranger's.
   const std::optional<Ip>& address = peer.address(range->is_ip6());
   const bool may_tunnel = !crosses_nat && address && !holds_any(*range, inputs.host_addresses) &&
-                          !inputs.cluster.around(*address);
+                          !inputs.is_pod_address(*address);
   return {&peer, may_tunnel && needs_vxlan(inputs.vxlan, inputs.host, {*address, peer.pods},
                                            std::binary_search(inputs.tunnelled.begin(),
                                                               inputs.tunnelled.end(), *range))

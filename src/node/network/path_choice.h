@@ -29,7 +29,7 @@ struct ClusterNode {
 };
 
 // Pod ranges outside `cluster` are left out: a node must not draw other traffic to itself.
-ClusterNode read_cluster_node(const api::Object& node, const Networks& cluster);
+ClusterNode read_cluster_node(const api::Object& node, std::span<const Cidr> cluster);
 
 enum class PathKind : uint8_t { kNone, kRoute, kVxlan, kWireGuard, kRelay };
 
@@ -39,9 +39,12 @@ struct PathInputs {
   const port::NetworkState& host;
   const std::vector<Ip>& host_addresses;
   const TunnelOptions& vxlan;
-  const ClusterNode* relay = nullptr;    // the same on all nodes
-  std::optional<Ip> forward = {};        // the router through which this node reaches the API
-  std::span<const Cidr> tunnelled = {};  // the ranges that are routed into VXLAN now, sorted
+  const ClusterNode* relay = nullptr;     // the same on all nodes
+  std::optional<Ip> forward = {};         // the router through which this node reaches the API
+  std::span<const Cidr> tunnelled = {};   // the ranges that are routed into VXLAN now, sorted
+  std::span<const Cidr> pod_ranges = {};  // those of `cluster`, and the added ones
+
+  bool is_pod_address(const Ip& address) const;
 };
 
 // The two WireGuard kinds are where a pair starts. Probes move it between them:

@@ -18,7 +18,7 @@ constexpr uint32_t kEthernetMtu = 1500;
 void add_endpoints(const PathInputs& inputs, const ClusterNode& node, MeshNode& peer) {
   const auto add = [&](const std::optional<Ip>& address) {
     const bool is_usable =
-        address && !inputs.cluster.around(*address) && !has_address(inputs.host, *address);
+        address && !inputs.is_pod_address(*address) && !has_address(inputs.host, *address);
     if (is_usable) peer.endpoints.push_back({*address, peer.record.port});
     return is_usable;
   };
@@ -106,8 +106,11 @@ Result<> PodEncryption::update(const PathInputs& inputs, const std::vector<Chose
 
 Result<> PodEncryption::apply_filter(const PathInputs& inputs,
                                      const std::vector<ChosenPath>& paths) {
-  port::EncryptionRules rules{wireguard_link_name(options_.bridge), options_.bridge,
-                              Ip4{peer_id(options_.pods)}, inputs.cluster, options_.pods};
+  port::EncryptionRules rules{wireguard_link_name(options_.bridge),
+                              options_.bridge,
+                              Ip4{peer_id(options_.pods)},
+                              {inputs.pod_ranges.begin(), inputs.pod_ranges.end()},
+                              options_.pods};
   for (const ChosenPath& path : paths) {
     for (const Cidr& range : ranges_of(path.node->pods)) {
       if (path.kind == PathKind::kRoute || path.kind == PathKind::kVxlan)
@@ -121,9 +124,11 @@ Result<> PodEncryption::apply_filter(const PathInputs& inputs,
 
 void PodEncryption::check_forwarding(const PathInputs& inputs) {
   Result<std::string> chain = std::string();
-  if (inputs.self.role == api::EncryptionRole::kRelay)
-    chain = context_.host.find_forward_drop(inputs.cluster.primary(),
-                                            wireguard_link_name(options_.bridge));
+  for (const Cidr& range : inputs.pod_ranges) {
+    if (inputs.self.role != api::EncryptionRole::kRelay || !chain || !chain->empty()) break;
+    if (range.is_ip6() == inputs.cluster.is_ip6_only())
+      chain = context_.host.find_forward_drop(range, wireguard_link_name(options_.bridge));
+  }
   if (chain && std::exchange(dropping_chain_, *chain) != *chain) context_.pods.on_network_status();
   link_->allow_forwarding(dropping_chain_.empty());
 }
