@@ -4,7 +4,7 @@
 # Two servers fill cluster-cidr, and an agent waits. Host 9 is outside the cluster. tests/sites has the case with tunnels.
 . "$TOP/tests/cluster/pod_ranges.sh"
 own_hosts 6 7 8 9
-found_cluster
+found_cluster --pod-encryption none
 join_as server 7
 start_agent 8 --join "$(address 6)" --token "$(token_on 6 create)"
 run_pods 6 7
