@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Prints the path of a release's binary. $RELEASED names a ready one, with its coracle-shim beside it; otherwise
 # the commit $RELEASE is built from git, below build/. QUICK_BUILD=1 compiles faster, without optimization.
+# With --source it only checks the commit out, and prints that directory.
 set -euo pipefail
 top=$(cd "$(dirname "$0")/.." && pwd)
 commit=${RELEASE:-50f4532}
-[ -z "${RELEASED:-}" ] || exec realpath "$RELEASED"
+[ -z "${RELEASED:-}" ] || [ "${1:-}" = --source ] || exec realpath "$RELEASED"
 tree=$top/build/released-$commit
 if [ ! -d "$tree" ]; then
   rm -rf "$tree.part"
@@ -13,6 +14,7 @@ if [ ! -d "$tree" ]; then
   git -C "$tree.part" checkout --quiet "$commit"
   mv "$tree.part" "$tree"
 fi
+[ "${1:-}" != --source ] || exec echo "$tree"
 "$top/tools/deps.sh" --only libcjson-dev >&2  # which only the releases need
 build=$tree/build/release options=()
 [ -z "${QUICK_BUILD:-}" ] || build=$tree/build/quick options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_COMPILER=clang++-14 -DCMAKE_CXX_FLAGS=-w)

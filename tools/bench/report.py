@@ -15,7 +15,7 @@ import sys
 from typing import Any
 
 sys.dont_write_bytecode = True
-from rows import COMPARISONS, FIGURES, JSON, OWN_COMPARISONS, PROTOBUF, RELEASE_COMPARISONS, Comparison  # noqa: E402
+from rows import ARM_COMPARISONS, COMPARISONS, FIGURES, JSON, OWN_COMPARISONS, PROTOBUF, RELEASE_COMPARISONS, Comparison  # noqa: E402
 
 Json = dict[str, Any]
 Medians = dict[str, dict[str, float]]
@@ -91,7 +91,7 @@ def chart(rows: list[Json]) -> str:
 
 
 def check_rows(wanted: list[str]) -> None:
-    names = ["release", *(row.name for row in COMPARISONS + OWN_COMPARISONS), *(row.name for row in FIGURES)]
+    names = ["release", *(row.name for row in COMPARISONS + OWN_COMPARISONS + ARM_COMPARISONS), *(row.name for row in FIGURES)]
     names = [name.removesuffix(".protobuf") for name in names]  # A row is always measured in both encodings.
     for prefix in wanted:
         if not any(f"{name}.".startswith(f"{prefix}.") for name in names):
@@ -110,12 +110,12 @@ def main() -> None:
     options = parser.parse_args()
     lines = [json.loads(line) for line in options.lines.read_text(encoding="utf-8").splitlines() if line.strip()]
     measured = medians(lines)
-    peers, own, release = (compare(measured, rows) for rows in (COMPARISONS, OWN_COMPARISONS, RELEASE_COMPARISONS))
+    peers, own, arm, release = (compare(measured, rows) for rows in (COMPARISONS, OWN_COMPARISONS, ARM_COMPARISONS, RELEASE_COMPARISONS))
     figures = [{"name": row.name, "what": row.what, "value": measured[row.name][row.field], "limit": row.limit}
                for row in FIGURES if row.field in measured.get(row.name, {})]
     failures = sorted({f"{line['name']}: {line['failed']} failed: {line.get('failure', '')}" for line in lines if line.get("failed")})
     report = {"idle_percent_before": options.idle, "runs": options.runs, "scale_percent": options.scale, "peer": options.peer,
-              "failures": failures, "comparisons": peers + own + release, "rows": figures, "lines": lines}
+              "failures": failures, "comparisons": peers + own + arm + release, "rows": figures, "lines": lines}
 
     text = ["# Benchmark report", "", f"Medians of {options.runs} alternating runs at {options.scale} % of the operations. "
             "Clients and servers share this machine." + (f" Peers: {options.peer}." if options.peer else "")]
@@ -127,6 +127,7 @@ def main() -> None:
     text += comparison_table("Beside kube-apiserver with protobuf, which upstream's own clients use:", headline)
     text += comparison_table("Beside the other peers:", others) + comparison_table("Beside kube-apiserver with JSON:", in_json)
     text += comparison_table("Beside itself with less load:", own) + figure_table(figures)
+    text += comparison_table("Millions of instructions on an emulated ARMv7 board:", arm)
     text += comparison_table("Beside the last release:", release)
     text += ["", "Failures:", *(f"- {failure}" for failure in failures)] if failures else []
     svg = chart([row for row in headline if row["name"].endswith(".protobuf")] + others or peers)

@@ -106,6 +106,14 @@ RELEASE_COMPARISONS = [
         *((f"pods.create.c{n}", f"Pod creates/s, {clients(n)}", True, 0.8) for n in (1, 64)),
         ("pods.stored", "database bytes for a Pod", False, 1 / 1.3), ("lease.flash", "MB a day for one Lease", False, 1))]
 
+ARM_COMPARISONS = [
+    Comparison(f"arm.{name}{part}", f"{what}: {where}", f"released.arm.{name}{part}", "eb61e35f", False, None if part else target)
+    for part, where in (("", "in `coracle`"), (".board", "on the whole board")) for name, what, target in (
+        ("boot", "first boot, to the first Pod", 2), ("reboot", "reboot with 20 Pods, to the first", 2),
+        ("reboot.all", "the same, to the last", None), ("handshake", "a TLS handshake with a client certificate", None),
+        ("handshake.p256", "the same with P-256 for the key exchange, as between nodes", None),
+        ("create", "a Pod create", None), ("start", "a Pod start", None), ("unpack", "unpacking each MiB of a gzip layer", None))]
+
 FIGURES = [
     Figure("server.size", "MiB of the stripped program", 5),
     Figure("server.boot", "ms for a start on existing data"),

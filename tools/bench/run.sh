@@ -33,6 +33,7 @@ if [ -z "${CORACLE_INSIDE:-}" ]; then
     RELEASED=$("$TOP/tools/released.sh")
     export RELEASED
   fi
+  if [[ $# = 1 || $* == *" arm"* ]]; then "$TOP/tools/bench/arm_images.sh" "$BUILD_DIR" > /dev/null; fi
   BENCH_IDLE=$(idle_percent)
   export BENCH_IDLE
   if [ "$BENCH_IDLE" -lt 85 ] && [ "${BENCH_FORCE:-}" != 1 ]; then
@@ -259,6 +260,16 @@ bench_flood() {
     echo "bench: flood: see $WORK/flood.log" >&2
 }
 
+bench_arm() {
+  local build
+  stop_server 2> /dev/null
+  for build in current released; do
+    # The machine's OpenSSL configuration could choose another curve.
+    OPENSSL_CONF=/dev/null PYTHONPATH=$TOP/tools/boot python3 -B "$TOP/tools/bench/arm.py" $build >> "$RESULTS" ||
+      echo "{\"name\":\"arm\",\"failed\":1,\"failure\":\"the $build build ended early\"}" >> "$RESULTS"
+  done
+}
+
 # apart PART SCRIPT: in namespaces of its own, as its hosts have the addresses that this one has.
 apart() {
   stop_server 2> /dev/null
@@ -292,6 +303,7 @@ for run in $(seq 1 "$RUNS"); do
   if is_wanted burst; then apart burst bench/burst.sh; fi
   if is_wanted ha; then apart ha bench/ha.sh; fi
   if is_wanted release; then apart release bench/release.sh; fi
+  if is_wanted arm; then bench_arm; fi
   if is_wanted image; then apart images bench/images.sh; fi
   if is_wanted services policies; then apart network bench/network.sh; fi
 done
