@@ -7,11 +7,11 @@ function(compile_mbedtls target tree)
   target_compile_definitions(${target} PUBLIC MBEDTLS_USER_CONFIG_FILE="mbedtls_options.h")
   # The protections of the stack and of branches are those of Debian's archives.
   target_compile_options(${target} PRIVATE -Os -Wno-error -fno-sanitize=all $<$<C_COMPILER_ID:GNU>:-fstack-clash-protection>)
-  if(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64")
+  if(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64|arm64")
     target_compile_options(${target} PRIVATE -mbranch-protection=standard)
   endif()
 
-  set(hot aes aesce bignum bignum_core chacha20 cipher constant_time ecp ecp_curves gcm poly1305 sha256 sha512)
+  set(hot aes aesce base64 bignum bignum_core chacha20 cipher constant_time ecp ecp_curves gcm poly1305 sha256 sha512)
   list(TRANSFORM hot REPLACE ".+" "${tree}/library/\\0.c")
   set_source_files_properties(${hot} PROPERTIES COMPILE_OPTIONS -O2)
   # With intrinsics AES-GCM is a third faster than with the library's assembly. This file checks for AES-NI at run time, and every
@@ -20,4 +20,21 @@ function(compile_mbedtls target tree)
     target_compile_options(${target} PRIVATE -fcf-protection -maes -mpclmul)
     set_source_files_properties(${tree}/library/aesni.c PROPERTIES COMPILE_OPTIONS "-O3;-mssse3")
   endif()
+  if(CMAKE_SYSTEM_PROCESSOR MATCHES "^arm" AND CMAKE_SIZEOF_VOID_P EQUAL 4 AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+    # Each of these takes about a twentieth fewer instructions: `make bench ROWS=arm`.
+    set_source_files_properties(${tree}/library/bignum.c ${tree}/library/bignum_core.c ${tree}/library/ecp_curves.c
+      PROPERTIES COMPILE_OPTIONS "-O2;-marm")
+    set_source_files_properties(${tree}/library/sha256.c PROPERTIES COMPILE_OPTIONS -Os)
+    verify_with_p256m(${target} ${tree})
+  endif()
+endfunction()
+
+# p256-m sees only public values here, so its timing under -O3 does not matter. The linker drops its other functions.
+function(verify_with_p256m target tree)
+  set(directory ${tree}/3rdparty/p256-m/p256-m)
+  target_sources(${target} PRIVATE ${directory}/p256-m.c ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/mbedtls_p256_verify.c)
+  set_source_files_properties(${CMAKE_CURRENT_FUNCTION_LIST_DIR}/mbedtls_p256_verify.c PROPERTIES INCLUDE_DIRECTORIES ${directory})
+  set_source_files_properties(${directory}/p256-m.c PROPERTIES COMPILE_DEFINITIONS MBEDTLS_PSA_P256M_DRIVER_ENABLED
+    COMPILE_OPTIONS "-O3;-marm;-finline-limit=160;-fno-ipa-cp-clone;-fno-tree-loop-distribute-patterns;-fno-schedule-insns")
+  set_source_files_properties(${tree}/library/pk_wrap.c PROPERTIES COMPILE_DEFINITIONS mbedtls_ecdsa_read_signature=read_signature_with_p256m)
 endfunction()
