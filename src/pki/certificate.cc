@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "pki/der.h"
 #include "pki/digest.h"
+#include "pki/passed_checks.h"
 #include "pki/primitives.h"
 #include "pki/signing_request.h"
 
@@ -197,7 +198,9 @@ Result<std::string> make_key(port::Random& random) {
   unsigned char text[512];
   code = mbedtls_pk_write_key_pem(&key.pk, text, sizeof text);
   if (code != 0) return mbedtls_error("cannot encode the private key", code);
-  return std::string(reinterpret_cast<const char*>(text));
+  std::string key_pem(reinterpret_cast<const char*>(text));
+  CostlyCheck(CostlyCheck::Kind::kKey, key_pem).record_pass();
+  return key_pem;
 }
 
 Result<KeyAndCertificate> self_signed(const CertificateOptions& options, port::Random& random) {
@@ -209,6 +212,7 @@ Result<KeyAndCertificate> self_signed(const CertificateOptions& options, port::R
   itself.name = distinguished_name(options);
   itself.key_identifier = key_identifier(public_key);
   std::string certificate = TRY(write_certificate(options, public_key, itself, random));
+  CostlyCheck(CostlyCheck::Kind::kSignature, certificate, certificate).record_pass();
   return KeyAndCertificate{std::move(key_pem), std::move(certificate)};
 }
 
@@ -218,6 +222,7 @@ Result<KeyAndCertificate> issue(const CertificateOptions& options,
   std::string key_pem = TRY(make_key(random));
   const std::string public_half = TRY(public_key_pem(key_pem, random));
   std::string certificate = TRY(certify(options, public_half, issuer, random));
+  CostlyCheck(CostlyCheck::Kind::kIssuer, certificate, issuer.certificate_pem).record_pass();
   return KeyAndCertificate{std::move(key_pem), std::move(certificate)};
 }
 
@@ -266,6 +271,8 @@ Result<std::string> certificate_public_key(std::string_view certificate_pem) {
 }
 
 Result<> check_issued_by(std::string_view certificate_pem, std::string_view authority_pem) {
+  const CostlyCheck costly(CostlyCheck::Kind::kIssuer, certificate_pem, authority_pem);
+  if (costly.passed_before()) return {};
   Chain chain;
   Chain authority;
   TRY(parse_certificates(chain, certificate_pem));
@@ -274,8 +281,10 @@ Result<> check_issued_by(std::string_view certificate_pem, std::string_view auth
   mbedtls_x509_crt_verify(&chain.crt, &authority.crt, nullptr, nullptr, &problems, nullptr,
                           nullptr);
   problems &= ~static_cast<uint32_t>(MBEDTLS_X509_BADCERT_EXPIRED | MBEDTLS_X509_BADCERT_FUTURE);
-  if (problems == 0) return {};
-  return fail(Code::kUnauthorized, "the certificate was not issued by this cluster");
+  if (problems != 0)
+    return fail(Code::kUnauthorized, "the certificate was not issued by this cluster");
+  costly.record_pass();
+  return {};
 }
 
 Result<CertificateFacts> read_certificate(std::string_view pem) {

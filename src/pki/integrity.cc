@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "pki/digest.h"
+#include "pki/passed_checks.h"
 #include "pki/primitives.h"
 
 namespace coracle::pki {
@@ -32,19 +33,27 @@ std::string_view signature_of(const mbedtls_x509_crt& crt) {
 }  // namespace
 
 Result<> check_key(std::string_view key_pem, port::Random& random) {
+  const CostlyCheck costly(CostlyCheck::Kind::kKey, key_pem);
+  if (costly.passed_before()) return {};
   Key key;
   TRY(parse_private_key(key, key_pem, random));
-  if (check_key_pair(key.pk, key.pk, random) == 0) return {};
-  return fail(Code::kCorrupt, "the private key does not match its public key");
+  if (check_key_pair(key.pk, key.pk, random) != 0)
+    return fail(Code::kCorrupt, "the private key does not match its public key");
+  costly.record_pass();
+  return {};
 }
 
 Result<> check_signature(std::string_view certificate_pem, std::string_view issuer_pem) {
+  const CostlyCheck costly(CostlyCheck::Kind::kSignature, certificate_pem, issuer_pem);
+  if (costly.passed_before()) return {};
   Chain chain;
   Chain issuer;
   TRY(parse_certificates(chain, certificate_pem));
   TRY(parse_certificates(issuer, issuer_pem));
-  if (verifies(issuer.crt.pk, view(chain.crt.tbs), signature_of(chain.crt))) return {};
-  return fail(Code::kCorrupt, "the certificate has an invalid signature");
+  if (!verifies(issuer.crt.pk, view(chain.crt.tbs), signature_of(chain.crt)))
+    return fail(Code::kCorrupt, "the certificate has an invalid signature");
+  costly.record_pass();
+  return {};
 }
 
 Result<std::string> serial_number(std::string_view certificate_pem) {

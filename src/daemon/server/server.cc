@@ -6,17 +6,27 @@
 #include "base/log.h"
 
 namespace coracle::daemon {
+namespace {
+
+constexpr const char* kPassedChecksFile = "/checked-keys";
+
+std::string read_passed_checks(port::Disk& disk, const std::string& data_dir) {
+  constexpr size_t kBytesMax = size_t{16} * 1024;
+  const Result<std::string> text = disk.read_file(data_dir + kPassedChecksFile, kBytesMax);
+  return text ? *text : std::string();
+}
+
+}  // namespace
 
 Server::Server(Platform& platform, const Config& config, LifecycleInputs& inputs)
     : state_(platform, config, inputs),
-      startup_(std::make_unique<ServerStartup>(state_)) {}
+      startup_(std::make_unique<ServerStartup>(state_)),
+      passed_checks_(read_passed_checks(platform.disk(), state_.options().data_dir)) {}
 
 Result<Input> Server::perform(Effect effect) {
   switch (effect) {
     case Effect::kStartServices:
-      startup_.reset();
-      TRY(start_api_and_node());
-      TRY(start_operations());
+      TRY(start_services());
       LOG(kInfo, "daemon: started", kv("node", state_.node_name()),
           kv("api", state_.layout().local_url));
       return Input::kStarted;
@@ -29,8 +39,22 @@ Result<Input> Server::perform(Effect effect) {
       return Input::kClosed;
     default:
       ASSERT(startup_ != nullptr);
+      const pki::PassedChecks::Scope scope(passed_checks_);
       return startup_->perform(effect);
   }
+}
+
+Result<> Server::start_services() {
+  startup_.reset();
+  pki::PassedChecks checks = std::move(passed_checks_);
+  const pki::PassedChecks::Scope scope(checks);
+  TRY(start_api_and_node());
+  TRY(start_operations());
+  // Not synced: without the file, the next start only takes longer.
+  const std::string path = state_.options().data_dir + kPassedChecksFile;
+  if (checks.has_additions())
+    static_cast<void>(state_.platform.disk().write_file(path, checks.text(), 0600));
+  return {};
 }
 
 Result<> Server::start_api_and_node() {

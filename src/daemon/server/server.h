@@ -12,6 +12,7 @@
 #include "daemon/server/server_monitors.h"
 #include "daemon/server/server_startup.h"
 #include "nodeapi/claim_backups.h"
+#include "pki/passed_checks.h"
 
 namespace coracle::daemon {
 
@@ -23,12 +24,14 @@ class Server final : public Role {
   void on_links_changed() override;
 
  private:
+  Result<> start_services();
   Result<> start_api_and_node();
   Result<> start_operations();
   void close();
 
   ServerState state_;
   std::unique_ptr<ServerStartup> startup_;  // until the services start
+  pki::PassedChecks passed_checks_;         // likewise
   std::unique_ptr<ControlPlane> control_plane_;
   std::unique_ptr<EmbeddedNode> node_;  // null with disable-agent
   std::unique_ptr<ApiListener> listener_;
