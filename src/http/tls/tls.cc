@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "http/tls/tls.h"
 
+#include <algorithm>
+#include <array>
+
 #if __has_include(<psa/crypto.h>)
 #include <psa/crypto.h>
 #endif
@@ -8,6 +11,7 @@
 #include "http/tls/ca_bundle.h"
 #include "http/tls/tls_errors.h"
 #include "http/tls/tls_mbed.h"
+#include "pki/passed_checks.h"
 #include "pki/primitives.h"
 
 namespace coracle::http {
@@ -31,6 +35,16 @@ constexpr int kCipherSuites[] = {
     0,
 };
 
+#if MBEDTLS_VERSION_NUMBER >= 0x03000000 && defined(MBEDTLS_CHACHAPOLY_C)
+constexpr auto kSuitesWithoutTls13Aes = [] {
+  std::array<int, std::size(kCipherSuites)> suites{};
+  std::ranges::copy_if(kCipherSuites, suites.begin(), [](int suite) {
+    return suite != MBEDTLS_TLS1_3_AES_128_GCM_SHA256 && suite != MBEDTLS_TLS1_3_AES_256_GCM_SHA384;
+  });
+  return suites;
+}();
+#endif
+
 // P-256 is the curve that mbedTLS computes fastest; the others are for peers that lack it, and
 // for the keys of their certificates.
 #if MBEDTLS_VERSION_NUMBER >= 0x03000000
@@ -46,6 +60,17 @@ constexpr mbedtls_ecp_group_id kGroups[] = {MBEDTLS_ECP_DP_SECP256R1, MBEDTLS_EC
 
 const char* alpn_of_both[] = {"h2", "http/1.1", nullptr};
 const char* alpn_of_http1[] = {"http/1.1", nullptr};
+
+// A key that is known to match its own public half needs only a comparison with the certificate.
+bool is_checked_pair(const mbedtls_x509_crt& certificate,
+                     mbedtls_pk_context& key,
+                     std::string_view key_pem) {
+  if (!pki::CostlyCheck(pki::CostlyCheck::Kind::kKey, key_pem).passed_before()) return false;
+  unsigned char der[256];
+  const int size = mbedtls_pk_write_pubkey_der(&key, der, sizeof der);  // fills from the end
+  return size > 0 &&
+         view(certificate.pk_raw) == view({0, static_cast<size_t>(size), std::end(der) - size});
+}
 
 }  // namespace
 
@@ -100,7 +125,8 @@ Result<> TlsSettings::use_certificate(std::string_view certificate_pem, std::str
   int code = mbedtls_x509_crt_parse(&own, raw(chain_text), chain_text.size() + 1);
   if (code != 0) return tls_error("cannot load the TLS certificate", code);
   code = pki::decode_private_key(key, std::string(key_pem), *random);
-  if (code == 0) code = pki::check_key_pair(own.pk, key, *random);
+  if (code == 0 && !is_checked_pair(own, key, key_pem))
+    code = pki::check_key_pair(own.pk, key, *random);
   if (code == 0) code = mbedtls_ssl_conf_own_cert(&config, &own, &key);
   if (code != 0) return tls_error("cannot load the TLS private key", code);
   return {};
@@ -110,6 +136,12 @@ Result<> TlsSettings::trust_bundle(std::string_view bundle_pem) {
   TRY(load_ca_bundle(bundle_pem, anchors));
   mbedtls_ssl_conf_ca_chain(&config, &anchors, nullptr);
   return {};
+}
+
+void TlsSettings::allow_tls13_aes([[maybe_unused]] bool allowed) const {
+#if MBEDTLS_VERSION_NUMBER >= 0x03000000 && defined(MBEDTLS_CHACHAPOLY_C)
+  mbedtls_ssl_conf_ciphersuites(&config, allowed ? kCipherSuites : kSuitesWithoutTls13Aes.data());
+#endif
 }
 
 void TlsSettings::release_anchors() const {

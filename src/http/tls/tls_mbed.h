@@ -31,8 +31,9 @@ struct TlsSettings {
   Result<> trust(std::string_view ca_pem);
   Result<> trust_bundle(std::string_view bundle_pem);  // clients only: ca_bundle.h
   void release_anchors() const;                        // no later handshake can succeed
+  void allow_tls13_aes(bool allowed) const;  // servers only, before each step of a handshake
 
-  mbedtls_ssl_config config;
+  mutable mbedtls_ssl_config config;
   mbedtls_x509_crt own;
   mutable mbedtls_x509_crt anchors;
   mbedtls_pk_context key;

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "http/tls/ca_bundle.h"
+#include "http/tls/client_hello.h"
 #include "http/tls/critical_extensions.h"
 #include "http/tls/tls_errors.h"
 #include "http/tls/tls_session_core.h"
@@ -14,6 +15,12 @@ namespace coracle::http {
 namespace {
 
 using namespace std::string_view_literals;
+
+#if defined(__arm__)  // ARMv7 has no instructions for AES.
+constexpr bool kHasSlowAes = true;
+#else
+constexpr bool kHasSlowAes = false;
+#endif
 
 // A CA is its key: a renewed CA certificate is the same anchor.
 bool keeps_anchors(const mbedtls_x509_crt& before, const mbedtls_x509_crt& after) {
@@ -65,6 +72,15 @@ int TlsSession::Core::take(void* self, unsigned char* out, size_t room) {
   const size_t count = core.fresh.copy(to, room);
   core.fresh.remove_prefix(count);
   return static_cast<int>(count);
+}
+
+// In TLS 1.3 mbedTLS follows the client's order, and a PC puts AES first. So AES is withheld from a
+// client that also has ChaCha20.
+void TlsSession::Core::prefer_chacha() {
+  constexpr uint16_t kTls13Chacha = 0x1303;
+  const std::string_view input = kept.empty() ? fresh : kept;
+  if (!offers_chacha && !input.empty()) offers_chacha = offers_cipher_suite(input, kTls13Chacha);
+  server->settings.allow_tls13_aes(!offers_chacha.value_or(false));
 }
 
 void TlsSession::Core::fail_with(std::string_view what, int code) {
@@ -126,6 +142,7 @@ TlsSession::State TlsSession::handshake() {
   if (core.state != State::kHandshaking) return core.state;
   if (core.alert < 0) core.alert = leading_alert(core.fresh);
   if (core.server != nullptr) core.server->tickets.identity = &core.identity;
+  if (kHasSlowAes && core.server != nullptr) core.prefer_chacha();
   const pki::LibraryLock lock;
   const TolerantHandshake tolerance(core.client != nullptr);
   const int code = mbedtls_ssl_handshake(&core.ssl);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -45,6 +46,7 @@ struct TlsSession::Core {
   static int put(void* self, const unsigned char* bytes, size_t count);
   static int take(void* self, unsigned char* out, size_t room);
   static int verify(void* self, mbedtls_x509_crt* certificate, int depth, uint32_t* problems);
+  void prefer_chacha();
   void fail_with(std::string_view what, int code);
   uint32_t date_problems(const mbedtls_x509_crt& certificate, int depth) const;
   void note_time_problems(const mbedtls_x509_crt& certificate, uint32_t problems);
@@ -76,6 +78,7 @@ struct TlsSession::Core {
   int alert = -1;  // that ended the handshake, if it was readable
   int error_code = 0;
   State state = State::kHandshaking;
+  std::optional<bool> offers_chacha;  // the client, for TLS 1.3
   bool saw_certificates = false;
   bool remembers = false;  // TlsSession::remember() was called
 };

@@ -6,6 +6,9 @@
 
 #include <gtest/gtest.h>
 
+#include "http/tls/client_hello.h"
+#include "pki/integrity.h"
+#include "pki/passed_checks.h"
 #include "tests/unit/http/world.h"
 
 namespace coracle::http {
@@ -63,6 +66,35 @@ TEST(TlsResumption, ASessionIsNotOfferedAgainAfterAFailedHandshake) {
 
   EXPECT_FALSE(request_resumes(world, tls));
   EXPECT_TRUE(request_resumes(world, tls));
+}
+
+TEST(TlsKeys, ACheckedKeyMustStillMatchItsCertificate) {
+  World world;
+  pki::PassedChecks checks("");
+  const pki::PassedChecks::Scope scope(checks);
+  TlsServerOptions options;
+  options.key_pem = testing_certificates::kServerKey;
+  ASSERT_TRUE(pki::check_key(options.key_pem, world.random));
+  options.certificate_pem = testing_certificates::kServer;
+  EXPECT_TRUE(make_tls_server(options, world.random));
+  options.certificate_pem = testing_certificates::kClient;
+  EXPECT_FALSE(make_tls_server(options, world.random));
+}
+
+TEST(ClientHello, OnlyAWholeEntryOfTheListIsAnOffer) {
+  using namespace std::string_literals;
+  const std::string hello = "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03"s + std::string(32, 'r') +
+                            "\x02id\x00\x04\x13\x02\x13\x03"s;
+  EXPECT_TRUE(offers_cipher_suite(hello, 0x1303));
+  EXPECT_FALSE(offers_cipher_suite(hello, 0x0213));
+  EXPECT_FALSE(offers_cipher_suite(hello + "\x13\x01", 0x1301));
+  for (size_t at = 0; at < hello.size(); ++at) {
+    EXPECT_FALSE(offers_cipher_suite(hello.substr(0, at), 0x1303)) << at;
+    EXPECT_FALSE(offers_cipher_suite(std::string(hello).replace(at, 1, "\xff"), 0x1301)) << at;
+  }
+  std::string short_record = hello;
+  short_record.replace(3, 2, "\x00\x2d"s);
+  EXPECT_FALSE(offers_cipher_suite(short_record, 0x1303));
 }
 
 }  // namespace
