@@ -8,6 +8,7 @@
 #include "api/client.h"
 #include "api/event_recorder.h"
 #include "budget/budget.h"
+#include "node/boot_pacer.h"
 #include "node/image/node_images.h"
 #include "node/machine.h"
 #include "node/node_files.h"
@@ -71,6 +72,7 @@ struct Surroundings : NodeFiles {
 
   PodTable pods;
   StepQueue steps;
+  BootPacer boot_pacer{steps, machine.cpus};
   PodTreeCache pod_trees;
   RunningPods running;
   StartGate gate;

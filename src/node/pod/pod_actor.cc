@@ -39,11 +39,13 @@ void PodActor::recall_start() {
   const std::string boot = node_.machine.boot_id + " ";
   const Duration age = node_.ports.clock.wall() - record_.started;
   record_.started_mono = context_.now() + Duration{-std::max<int64_t>(age.ns, 0)};
-  if (record_.since.starts_with(boot))
+  if (record_.since.starts_with(boot)) {
     record_.started_mono.ns = parse_signed(std::string_view(record_.since).substr(boot.size()))
                                   .value_or(record_.started_mono.ns);
-  else if (!record_.since.empty())
+  } else if (!record_.since.empty()) {
     forget_back_off(record_);
+    boot_turn_.emplace(static_cast<StepQueue::Member&>(*this));
+  }
   record_.since = join({boot, std::to_string(record_.started_mono.ns)});
 }
 
@@ -320,8 +322,15 @@ bool PodActor::may_start() {
   const StartPermit permit = node_.gate.permit(record_);
   if (permit == StartPermit::kOffline) volumes_.tokens().allow_placeholders();
   starter_.set_offline(permit == StartPermit::kOffline);
-  blocked_ = permit == StartPermit::kWait;
+  blocked_ = permit == StartPermit::kWait || !has_boot_turn();
   return !blocked_;
+}
+
+bool PodActor::has_boot_turn() {
+  if (!boot_turn_ || is_critical()) return true;
+  const std::optional<Mono> until = node_.boot_pacer.wait_until(*boot_turn_, context_.now());
+  if (until) context_.wake(*until);
+  return !until;
 }
 
 // A start that takes a moment is told of once, when it is done: each status is a write to flash.
@@ -453,6 +462,13 @@ void PodActor::on_sandbox_ready() {
   interfaces_.adopt(sandbox_.network_namespace());
   const auto tree = context_.tree();
   if (context_.object) resume(tree->root);
+}
+
+void PodActor::on_container(const ContainerStatus& status) {
+  containers_.on_status(status);
+  if (!boot_turn_) return;
+  boot_turn_.reset();
+  node_.boot_pacer.on_started();
 }
 
 // The sandbox of an earlier daemon answers, and the pod is known.

@@ -85,6 +85,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   bool perform(const Action& action, json::Node pod);
   bool perform_start(const Action& action, json::Node pod);
   bool may_start();
+  bool has_boot_turn();
   bool is_starting() const;
   Mono status_not_before() const;
 
@@ -100,7 +101,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   void release_volumes();
   void clean_up();
   void on_sandbox_ready() override;
-  void on_container(const ContainerStatus& status) override { containers_.on_status(status); }
+  void on_container(const ContainerStatus& status) override;
   void on_sandbox_lost(const SandboxLoss& loss) override;
 
   PodContext context_;
@@ -117,6 +118,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   ContainerLifecycle lifecycle_{context_, sandbox_, probes_};
   ContainerTracker containers_{context_, sandbox_, lifecycle_, storage_, runs_};
   PodReporter reporter_{context_, interfaces_};
+  std::optional<BootPacer::Turn> boot_turn_;  // from a reboot until its first container
   Mono starting_since_;
   bool needs_clean_up_ = false;
   bool spared_ = false;

@@ -62,6 +62,29 @@ TEST_F(ShutdownTest, RunsTheHookThenSignalsAndWaitsForTheExit) {
   EXPECT_TRUE(sandboxes_.only().over);
 }
 
+TEST_F(ShutdownTest, AfterARebootEachStartedPodAdmitsOthers) {
+  for (const char* name : {"a", "b", "c", "d"})
+    add_pod(name);
+  run(seconds(5));
+  boot();
+  run(milliseconds(500));
+  EXPECT_EQ(sandboxes_.shims.size(), 4u);
+}
+
+TEST_F(ShutdownTest, APodThatCannotStartDelaysOrdinaryPodsForASecondAndCriticalOnesNotAtAll) {
+  const char* stuck = "env: [{name: A, valueFrom: {secretKeyRef: {name: missing, key: a}}}],";
+  add_pod("a", "", stuck);
+  add_pod("b");
+  add_pod("dns", "priority: 2000000000,", stuck);
+  run(seconds(5));
+  boot();
+  run(milliseconds(500));
+  EXPECT_TRUE(sandboxes_.shims.contains("/data/pods/dns/sandbox"));
+  EXPECT_FALSE(sandboxes_.shims.contains("/data/pods/b/sandbox"));
+  run(seconds(1));
+  EXPECT_TRUE(sandboxes_.shims.contains("/data/pods/b/sandbox"));
+}
+
 TEST_F(ShutdownTest, BoundsALongerGracePeriodOfThePod) {
   add_pod("web", "terminationGracePeriodSeconds: 3600,");
   agent_->shut_down(seconds(20), *this);
