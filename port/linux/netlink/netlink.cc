@@ -2,6 +2,7 @@
 #include "port/linux/netlink/netlink.h"
 
 #include <cerrno>
+#include <memory>
 
 #include <sys/socket.h>
 
@@ -31,14 +32,15 @@ Result<> Netlink::dump(Message& request, mnl_cb_t each, void* data, std::string_
 }
 
 Result<> Netlink::receive(mnl_cb_t each, void* data, std::string_view what) {
-  std::vector<char> room(32 * 1024);
+  constexpr size_t kRoomBytes = size_t{32} * 1024;
+  const std::unique_ptr<char[]> room(
+      new char[kRoomBytes]);  // clearing it costs more than most answers
   for (;;) {
-    const ssize_t got = mnl_socket_recvfrom(socket_.get(), room.data(), room.size());
+    const ssize_t got = mnl_socket_recvfrom(socket_.get(), room.get(), kRoomBytes);
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return os_error(errno, what);
     const unsigned port = mnl_socket_get_portid(socket_.get());
-    const int state =
-        mnl_cb_run(room.data(), static_cast<size_t>(got), sequence_, port, each, data);
+    const int state = mnl_cb_run(room.get(), static_cast<size_t>(got), sequence_, port, each, data);
     if (state == MNL_CB_STOP) return {};
     if (state < 0 && errno == EINTR)
       return fail(Code::kConflict,

@@ -131,8 +131,13 @@ Result<std::vector<RouteRow>> list_routes(Netlink& netlink) {
   return list<RouteRow>(netlink, message, take_route, "list routes");
 }
 
+// The whole list grows with the number of Pods. It only tells a missing link from other failures.
 Result<LinkRow> find_link(Netlink& netlink, const std::string& name) {
-  const std::vector<LinkRow> links = TRY(list_links(netlink));
+  Message message(RTM_GETLINK, NLM_F_ACK);
+  message.extra<ifinfomsg>();
+  put_name(message, name.substr(0, IFNAMSIZ - 1));
+  std::vector<LinkRow> links;
+  if (!netlink.dump(message, take_link, &links, "find link")) links = TRY(list_links(netlink));
   const auto found =
       std::ranges::find_if(links, [&](const LinkRow& link) { return link.name == name; });
   if (found == links.end()) return fail(Code::kNotFound, join({"no such interface: ", name}));
