@@ -119,6 +119,15 @@ size_t plausible_record(std::string_view bytes) {
                                    : record_bytes(length) + (get_u32(&bytes[44]) >> kPaddingShift);
 }
 
+size_t find_plausible_record(std::string_view bytes) {
+  constexpr char kFirstOfMagic = static_cast<char>(kRecordMagic & 0xff);
+  size_t at = 0;
+  for (; at + kRecordHeaderBytes <= bytes.size(); at += 8) {
+    if (bytes[at + 8] == kFirstOfMagic && plausible_record(bytes.substr(at)) != 0) break;
+  }
+  return at;
+}
+
 std::optional<Record> get_record(std::string_view bytes) {
   const size_t whole = plausible_record(bytes);
   if (whole == 0 || whole > bytes.size()) return std::nullopt;

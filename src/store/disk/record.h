@@ -76,6 +76,8 @@ std::optional<SegmentHeader> get_segment_header(std::string_view bytes);
 std::optional<Record> get_record(std::string_view bytes);
 // Cheap look at the first bytes of what may be a record: its size if it is plausible, else 0.
 size_t plausible_record(std::string_view bytes);
+// The first multiple of 8 at which one begins, or at which no header fits any more.
+size_t find_plausible_record(std::string_view bytes);
 std::string_view payload_of(std::string_view bytes, const Record& record);
 
 }  // namespace coracle::store

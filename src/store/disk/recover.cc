@@ -200,9 +200,7 @@ Result<> Log::look_behind(Segment& segment, uint64_t offset) {
   Window window(*segment.file, segment.bytes);
   while (offset + kRecordHeaderBytes <= segment.bytes) {
     const std::string_view ahead = TRY(window.at(offset, kRecordHeaderBytes));
-    size_t skip = 0;
-    while (skip + kRecordHeaderBytes <= ahead.size() && plausible_record(ahead.substr(skip)) == 0)
-      skip += 8;
+    const size_t skip = find_plausible_record(ahead);
     offset += skip;
     if (skip + kRecordHeaderBytes > ahead.size()) continue;
     std::string_view bytes;

@@ -4,6 +4,7 @@
 // is room to take it back. Used on the state job queue, and while opening.
 #pragma once
 
+#include <cstring>
 #include <string>
 #include <utility>
 
@@ -41,8 +42,13 @@ class Reserve {
     std::string bytes(16 * 1024, '\0');
     uint32_t number = 1;
     for (size_t at = 0; at < kReserveBytes; at += bytes.size()) {
-      for (char& byte : bytes)
-        byte = static_cast<char>((number = number * 1664525 + 1013904223) >> 24);
+      for (char *word = bytes.data(), *end = word + bytes.size(); word < end;
+           word += sizeof number) {
+        number ^= number << 13;  // xorshift
+        number ^= number >> 17;
+        number ^= number << 5;
+        std::memcpy(word, &number, sizeof number);
+      }
       TRY(file->write_at(at, bytes));
     }
     return {};  // after a power cut it is made again
