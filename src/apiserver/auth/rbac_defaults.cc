@@ -214,13 +214,11 @@ struct Aggregated {
   std::string_view into;     // the label that it carries
   std::string_view gathers;  // the label of the roles that it gathers
 };
+// In the order of their names.
 constexpr Aggregated kAggregated[] = {
-    {"admin", "", "aggregate-to-admin"},
-    {"edit", "aggregate-to-admin", "aggregate-to-edit"},
-    {"view", "aggregate-to-edit", "aggregate-to-view"},
-    {kToAdmin, "aggregate-to-admin", ""},
-    {kToEdit, "aggregate-to-edit", ""},
-    {kToView, "aggregate-to-view", ""},
+    {"admin", "", "aggregate-to-admin"},  {"edit", "aggregate-to-admin", "aggregate-to-edit"},
+    {kToAdmin, "aggregate-to-admin", ""}, {kToEdit, "aggregate-to-edit", ""},
+    {kToView, "aggregate-to-view", ""},   {"view", "aggregate-to-edit", "aggregate-to-view"},
 };
 
 struct Given {
@@ -323,6 +321,19 @@ void write_aggregation(json::Writer& out, std::string_view label) {
   out.end_object();
 }
 
+// An aggregated role begins with the rules that the controller would give it, in the same order.
+// That spares a new cluster six rewrites of its largest objects.
+void write_rules(json::Writer& out, std::string_view role) {
+  for (const Row& row : kRows) {
+    if (row.role == role && *row.verbs != '\0') write_rule(out, row);
+  }
+  const Aggregated* whole = aggregation(role);
+  if (whole == nullptr || whole->gathers.empty()) return;
+  for (const auto& [name, label, gathers] : kAggregated) {
+    if (label == whole->gathers) write_rules(out, name);
+  }
+}
+
 DefaultObject role_object(std::string_view name) {
   const api::Kind& kind = namespace_of(name).empty() ? api::kClusterRole : api::kRole;
   std::string text;
@@ -333,9 +344,7 @@ DefaultObject role_object(std::string_view name) {
   if (part != nullptr && !part->gathers.empty()) write_aggregation(out, part->gathers);
   out.key("rules");
   out.begin_array();
-  for (const Row& row : kRows) {
-    if (row.role == name && *row.verbs != '\0') write_rule(out, row);
-  }
+  write_rules(out, name);
   out.end_array();
   out.end_object();
   return {&kind, std::string(namespace_of(name)), std::string(name_of(name)), std::move(text)};
@@ -452,7 +461,7 @@ std::string reconcile_rbac(const api::Object& stored, std::string_view default_b
   if (wanted["roleRef"] && !json::equal(object["roleRef"], wanted["roleRef"])) return {};
   bool added = add_missing_entries(metadata, wanted["metadata"]["labels"]);
   added |= add_missing_entries(metadata, wanted["metadata"]["annotations"]);
-  added |= add_missing_rules(object, wanted);
+  if (!wanted["aggregationRule"]) added |= add_missing_rules(object, wanted);
   added |= add_missing_items(object, wanted["subjects"]);
   if (const json::Node aggregation = wanted["aggregationRule"]; aggregation)
     added |=

@@ -52,13 +52,21 @@ TEST(RbacDefaults, HaveTheFormOfUpstreamsBootstrapPolicy) {
   std::map<std::string, std::string> bodies;
   for (const DefaultObject& each : rbac_defaults())
     EXPECT_TRUE(bodies.emplace(join({each.kind->name, " ", each.name}), each.body).second);
+  json::Tree parts;
+  const json::Node rules =
+      parts.parse(bodies["ClusterRole system:aggregate-to-edit"]).value()["rules"];
+  json::Tree view;
+  for (const json::Node rule :
+       view.parse(bodies["ClusterRole system:aggregate-to-view"]).value()["rules"])
+    rules.append(rule);
+  const std::string edit =
+      join({"rules: ", json::write(rules), R"(, aggregationRule: {clusterRoleSelectors: [
+          {matchLabels: {rbac.authorization.k8s.io/aggregate-to-edit: 'true'}}]})"});
   const char* const cases[][4] = {
       {"ClusterRole", "cluster-admin", "",
        R"(rules: [{apiGroups: ['*'], resources: ['*'], verbs: ['*']},
           {nonResourceURLs: ['*'], verbs: ['*']}])"},
-      {"ClusterRole", "edit", "rbac.authorization.k8s.io/aggregate-to-admin: 'true'",
-       R"(rules: [], aggregationRule: {clusterRoleSelectors: [
-          {matchLabels: {rbac.authorization.k8s.io/aggregate-to-edit: 'true'}}]})"},
+      {"ClusterRole", "edit", "rbac.authorization.k8s.io/aggregate-to-admin: 'true'", edit.c_str()},
       {"Role", "extension-apiserver-authentication-reader", "",
        R"(rules: [{apiGroups: [''], resources: [configmaps], verbs: [get, list, watch],
           resourceNames: [extension-apiserver-authentication]}])"},
