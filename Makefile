@@ -47,6 +47,7 @@
 #   make chaos-test        a whole cluster with workloads under faults; four minutes a seed (SEEDS="1 2 3", JOBS=2 at once)
 #   make large-store-test  three slow servers with 640 MiB of Secrets, or 100 new agents; needs 5 GiB of disk
 #   make fleet-test        three servers of 128 MiB with 1,000 agents, ten of them real; needs 6 GiB of memory
+#   make soak-test         Pods come and go, and memory, descriptors, mounts, rules and disk use must stay flat (SOAK_MINUTES=120)
 #   make field-test        mishaps of devices in the field: clocks, disks, replacements and networks (CASES="a b": those cases)
 #   make sites-test        WireGuard through NAT, narrow links and failures (CASES="a b": those cases; FAMILY=6: without IPv4)
 #   make laptop-test       repair a site with only a kubeconfig, and open the status page in Chromium
@@ -158,7 +159,10 @@ large-store-test: coracle
 	@ninja -C $(BUILD) coracle_bench coracle_herd
 	@SUITE=large AGENTS= tests/cluster/run.sh $(BUILD); status=$$?; cat build/test-large/a-*.log; exit $$status
 
-.PHONY: fleet-test
+.PHONY: soak-test fleet-test
+soak-test: coracle
+	@SUITE=soak tests/cluster/run.sh $(BUILD)
+
 fleet-test: coracle
 	@ninja -C $(BUILD) coracle_herd
 	@SUITE=fleet AGENTS="4 5 6 7 8 9 10 11 12 13" tests/cluster/run.sh $(BUILD)

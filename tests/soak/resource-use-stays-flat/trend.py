@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""trend.py SAMPLES: prints the median of each quarter of each series, and fails if one has grown."""
+import collections
+import statistics
+import sys
+
+# The quarter that the last one is compared with, and the growth that is allowed. Events accumulate for the first hour.
+LIMITS = {"memory": (2, 256), "disk": (2, 512)}  # KiB
+COUNT_LIMIT = (1, 2)
+
+series = collections.defaultdict(list)
+with open(sys.argv[1], encoding="utf-8") as samples:
+    for line in samples:
+        host, resource, amount = line.split()
+        series[resource, host].append(int(amount))
+assert series, "no samples"
+has_grown = False
+for (resource, host), amounts in sorted(series.items()):
+    medians = [statistics.median_low(amounts[len(amounts) * i // 4:len(amounts) * (i + 1) // 4]) for i in range(4)]
+    quarter, growth = LIMITS.get(resource, COUNT_LIMIT)
+    grows = medians[3] > medians[quarter] + growth
+    has_grown = has_grown or grows
+    print(resource, host, *medians, "FAILED: it grows" if grows else "")
+sys.exit(has_grown)
