@@ -75,9 +75,11 @@ std::string slice_view(std::string_view text) {
     (*slice)["metadata"].remove(member);
   for (const json::Node endpoint : (*slice)["endpoints"]) {
     const json::Node conditions = endpoint["conditions"];
-    if (conditions["ready"].boolean(true) && conditions["serving"].boolean(true) &&
-        !conditions["terminating"].boolean())
+    if (!conditions["terminating"].boolean()) {  // Otherwise `serving` matters.
+      const bool is_ready = conditions["ready"].boolean(true);
       endpoint.remove("conditions");
+      if (!is_ready) endpoint.object("conditions").set("ready", false);
+    }
     if (const std::string uid(endpoint["targetRef"]["uid"].string()); !uid.empty()) {
       endpoint.remove("targetRef");
       endpoint.object("targetRef")
