@@ -186,8 +186,8 @@ constexpr Option kOptions[] = {
         .help("taint that the Node is created with"),
     OptionRow("memory-budget", "SIZE", &Config::memory_budget)
         .of(kDaemons)
-        .computed_default(
-            "an eighth of the RAM or of the cgroup's limit, but between 16Mi and 256Mi")
+        .computed_default("an eighth of the RAM or of the cgroup's limit, but between 16Mi and "
+                          "256Mi, and more for agents")
         .help("memory that clients, peers, webhooks and registries can make the daemon use, from "
               "16Mi to 1Gi"),
     OptionRow("shutdown-grace-period", "DURATION", &Config::shutdown_grace_period)

@@ -87,6 +87,7 @@ wait_for_all_agents() {
 # From a Pod of each real agent: DNS, a Service with Pods on other nodes, and a policy that admits only that Service's own Pods.
 check_packets() {
   local n open closed
+  # shellcheck disable=SC2016
   for n in $AGENTS; do
     open=$(k -n fleet get pods -l app=real-open --field-selector "spec.nodeName=h$n" -o 'jsonpath={.items[0].metadata.name}')
     closed=$(k -n fleet get pods -l app=real-closed --field-selector "spec.nodeName=h$n" -o 'jsonpath={.items[0].metadata.name}')

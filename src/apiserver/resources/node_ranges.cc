@@ -8,7 +8,9 @@ namespace coracle::apiserver {
 std::string NodeRanges::find_conflict(std::string_view node, const std::vector<Cidr>& wanted) {
   if (!std::exchange(is_loaded_, true)) {
     store_.subscribe(*this);
-    api::for_each(store_, api::kNode, {}, [this](const api::ObjectRef& each) { on_change({api::ChangeType::kAdded, each->version(), {}, each}); });
+    api::for_each(store_, api::kNode, {}, [this](const api::ObjectRef& each) {
+      on_change({api::ChangeType::kAdded, each->version(), {}, each});
+    });
   }
   for (const auto& [name, ranges] : ranges_) {
     const std::optional<Cidr> taken = api::find_overlap(wanted, ranges);
