@@ -7,6 +7,7 @@
 #include "api/selector.h"
 #include "api/skim.h"
 #include "base/bytes.h"
+#include "base/search.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
 #include "controllers/rows.h"
@@ -84,11 +85,15 @@ Result<api::Plan> plan(const Now& now, const api::Key& key) {
   return plan;
 }
 
-void wake(const News&, const api::State& state, Keys& keys) {
+void add_aggregated_roles(const api::State& state, Keys& keys) {
   api::for_each(state, api::kClusterRole, {}, [&keys](const api::ObjectRef& role) {
-    if (role->text().find("\"aggregationRule\"") != std::string_view::npos)
+    if (contains(role->after_metadata(), "\"aggregationRule\""))
       keys.insert({&api::kClusterRole, {}, std::string(role->name())});
   });
+}
+
+void wake(const News&, const api::State& state, Keys& keys) {
+  add_aggregated_roles(state, keys);
 }
 
 constexpr Watch kWatches[] = {{&api::kClusterRole, wake}};
@@ -96,6 +101,6 @@ constexpr Watch kWatches[] = {{&api::kClusterRole, wake}};
 }  // namespace
 
 const Controller kClusterRoleAggregationController{"clusterrole-aggregation-controller", kWatches,
-                                                   plan, nullptr};
+                                                   plan, add_aggregated_roles};
 
 }  // namespace coracle::controllers
