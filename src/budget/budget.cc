@@ -40,9 +40,9 @@ size_t request_bytes_max(uint64_t available_bytes) {
 }
 
 size_t default_agent_bytes(uint64_t available_bytes) {
-  constexpr uint64_t kDaemonBytes = uint64_t{16} << 20;
-  return static_cast<size_t>(
-      (std::clamp(available_bytes, kDaemonBytes, uint64_t{2} << 30) - kDaemonBytes) / 2);
+  constexpr uint64_t kOtherBytes = uint64_t{48} << 20;  // the kernel, the store and the base budget
+  const uint64_t bytes = std::clamp(available_bytes, kOtherBytes, uint64_t{2} << 30);
+  return static_cast<size_t>(std::min((bytes - kOtherBytes) / 10 * 7, bytes / 2));
 }
 
 // A lone owner gets two thirds of what its tier may use.

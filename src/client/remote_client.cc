@@ -314,7 +314,8 @@ void RemoteClient::leave_if_useless() {
   ++servers_left_;
   if (!untried) patience_.next();
   link_.leave(outdated ? "the server has the state of the cluster before a backup was restored"
-                       : "the server has no quorum");
+              : connection().problem.empty() ? "the server has no quorum"
+                                             : connection().problem);
 }
 
 void RemoteClient::on_alarm(port::Timer& timer) {

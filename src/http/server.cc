@@ -23,7 +23,6 @@ constexpr Duration kHandshakeTimePerTurnMax = milliseconds(100);
 constexpr Duration kHandshakePauseMax = milliseconds(20);
 // After so long in the queue, a client may give up before its handshake ends.
 constexpr Duration kQueueTimeMax = seconds(1);
-constexpr size_t kPendingConnectionsMax = 512;  // that have not authenticated yet
 constexpr size_t kPlainConnectionsMax = 32;
 constexpr size_t kLocalConnectionsMax = 64;
 
@@ -130,7 +129,8 @@ bool Server::State::make_room_for(const std::string& address) {
     return !each->is_retired() && !each->is_known() && each->peer_address() == address;
   });
   if (static_cast<size_t>(same) >= limits::kConnectionsPerAddressMax) return drop_unknown(&address);
-  if (connections_.size() - count(&Connection::is_retired) >= kPendingConnectionsMax &&
+  // The budget limits those that have authenticated.
+  if (connections_.size() - count(&Connection::is_retired) >= limits::kConnectionsMax &&
       drop_unknown(nullptr))
     return true;
   return connections() < around_.budget.connections.capacity() || drop_unknown(nullptr) ||

@@ -24,9 +24,11 @@ Result<std::unique_ptr<AgentWatch>> AgentWatch::read(const Request& request,
   const size_t count = digests ? digests->size() / api::kDigestBytes : 0;
   if (!digests || digests->size() % api::kDigestBytes != 0 || count > api::kKnownMax)
     return fail(Code::kBadRequest, join({api::kKnownHeader, ": invalid list of digests"}));
-  TRY(agents.add_watch(std::string(request.user.node())));
+  // An agent that is refused must still learn the other servers, which are in an EndpointSlice.
+  const bool is_counted = request.kind != &api::kEndpointSlice;
+  if (is_counted) TRY(agents.add_watch(std::string(request.user.node())));
   auto watch = std::make_unique<AgentWatch>();
-  watch->agents_ = &agents;
+  if (is_counted) watch->agents_ = &agents;
   watch->kind_ = request.kind;
   watch->node_ = request.user.node();
   watch->is_network_view_ = format.shape == Shape::kNetworkView;
@@ -42,7 +44,7 @@ Result<std::unique_ptr<AgentWatch>> AgentWatch::read(const Request& request,
 }
 
 AgentWatch::~AgentWatch() {
-  agents_->remove_watch(node_);
+  if (agents_ != nullptr) agents_->remove_watch(node_);
 }
 
 bool AgentWatch::is_reduced(std::string_view name) const {
