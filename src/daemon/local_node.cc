@@ -13,7 +13,9 @@ std::optional<Networks> own_pod_range(const api::State& state, std::string_view 
 }
 
 void log_range_change(const Networks& old, const Networks& now) {
-  LOG(kWarn, "daemon: this node's Pod range was given to another; its Pods restart in a new one",
+  LOG(kWarn,
+      "daemon: this node's Pod range was given to another or removed; its Pods restart in a new "
+      "one",
       kv("old", old.text()), kv("new", now.text()));
 }
 

@@ -14,6 +14,7 @@ namespace coracle::node {
 
 namespace {
 
+constexpr size_t kLoggedFailuresMax = 8;
 constexpr Duration kPausePerPeer = milliseconds(2);
 constexpr Duration kTunnelAgain = seconds(5);
 
@@ -241,7 +242,7 @@ void PeerRoutes::add_missing(const std::map<Cidr, Direct>& wanted) {
         join({"cannot route the Pod range ", part.text(), " to the node at ", gateway.text(), ": ",
               made.error().message,
               direct.crosses_nat ? "; VXLAN does not cross NAT, but pod-encryption does" : ""});
-    if (failures_.insert_or_assign(part, error).second) {
+    if (failures_.insert_or_assign(part, error).second && failures_.size() <= kLoggedFailuresMax) {
       LOG(kWarn, "node: cannot add the route to another node's Pod CIDR", kv("pods", part.text()),
           kv("via", gateway.text()), kv("error", made.error().message));
     }

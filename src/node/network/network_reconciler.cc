@@ -5,6 +5,7 @@
 
 #include "api/network/added_pod_ranges.h"
 #include "api/network/service_ranges.h"
+#include "api/pod_cidrs.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/network/foreign_configuration.h"
@@ -156,12 +157,19 @@ Result<> NetworkReconciler::withdraw(const port::NetworkState& state) {
   return {};
 }
 
-// Those of the provisional range, and of a range that another node has now.
+// Those of the provisional range, of a range that another node has now, and of one that was removed
+// from the cluster. The last kind is known only by its form, when the bridge gets its new gateway.
 Result<> NetworkReconciler::remove_former_gateways(const port::LinkState& bridge) {
   const std::vector<Cidr> provisional =
       bridge_addresses({kProvisionalPodRange, kProvisionalPodRange6});
+  const bool is_renumbered =
+      std::ranges::count(bridge.addresses, bridge_addresses(options_.node_cidr).front()) == 0;
   for (const Cidr& address : bridge.addresses) {
-    const bool was_ours = std::ranges::count(provisional, address) > 0 ||
+    const bool is_gateway =
+        address.address == address.nth(1) && !is_link_local(address.address) &&
+        address.prefix == (address.is_ip6() ? api::kNodePrefix6 : api::kNodePrefix);
+    const bool was_ours = (is_renumbered && is_gateway) ||
+                          std::ranges::count(provisional, address) > 0 ||
                           api::is_within(pod_ranges(), address.address);
     if (was_ours && !options_.node_cidr.around(address.address))
       TRY(ports_.host.remove_address(options_.bridge, address));
