@@ -19,7 +19,8 @@ namespace coracle::controllers {
 
 namespace {
 
-constexpr size_t kNodesAtOnce = 32;  // the rest follows in the next plan
+constexpr const char* kOldRelease = "old-release";  // marks the key of such a Node
+constexpr size_t kNodesAtOnce = 32;                 // the rest follows in the next plan
 
 // The parts of one network that are free, in order.
 class Parts {
@@ -87,7 +88,7 @@ std::string patch_of(const Networks& part) {
 
 // A Node that has a part of one family only keeps it so: podCIDRs do not change.
 Result<api::Plan> plan_parts(const Now& now, const api::Key& key) {
-  if (!key.name.empty()) return report_old_release(now, key.name);
+  if (key.ns == kOldRelease) return report_old_release(now, key.name);
   api::Plan plan;
   const std::optional<Networks> whole = parse_networks(now.pod_cidr);
   if (!whole) return plan;
@@ -123,7 +124,7 @@ Result<api::Plan> plan_parts(const Now& now, const api::Key& key) {
 // Only a Node without its part, or one that gives its part back, needs an allocation.
 void wake_all_nodes(const News& change, const api::State& state, Keys& keys) {
   if (api::ignores_added_pod_ranges(*change.after) && !api::added_pod_ranges(state).empty())
-    keys.insert({&api::kNode, {}, std::string(change.after->name())});
+    keys.insert({&api::kNode, kOldRelease, std::string(change.after->name())});
   const bool has_part = contains(change.after->text(), "\"podCIDR\":\"");
   if (!has_part || change.type == api::ChangeType::kDeleted) keys.insert({&api::kNode, {}, {}});
 }
