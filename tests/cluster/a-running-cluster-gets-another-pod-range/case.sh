@@ -58,3 +58,12 @@ boot 8
 start_agent 8
 eventually 30 host 8 pgrep -x httpd
 check_agent
+
+# The range is replaced while its only node is away.
+stop_daemon 8
+for n in 6 7; do start_server $n; done
+eventually 20 kw delete node h8
+set_pod_ranges "$(either 10.81.0.0/16, '')fd42:0:2::/48"
+start_agent 8
+gateways() { host 8 ip -o addr show dev coracle0 scope global | awk '{print $4}' | xargs; }
+eventually_equal 20 "$(either '10.81.0.1/24 ' '')fd42:0:2::1/64" gateways
