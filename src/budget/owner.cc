@@ -15,6 +15,10 @@ std::string_view tier_name(Tier tier) {
   return kNames[static_cast<size_t>(tier)];
 }
 
+bool Owner::is_node() const {
+  return tier == Tier::kReserved && name.starts_with("system:node:");
+}
+
 Owner address_owner(std::string_view address) {
   return {Tier::kUnauthenticated, std::string(address)};
 }

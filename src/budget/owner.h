@@ -21,6 +21,7 @@ struct Owner {
   Tier tier = Tier::kUnauthenticated;
   std::string name;
 
+  bool is_node() const;
   friend bool operator==(const Owner&, const Owner&) = default;
 };
 

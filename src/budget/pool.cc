@@ -58,7 +58,7 @@ Pool::Share& Pool::share_of(const Owner& owner) {
   share.pool = this;
   share.tier = owner.tier;
   share.name = at->first;
-  share.is_node = owner.tier == Tier::kReserved && owner.name.starts_with("system:node:");
+  share.is_node = owner.is_node();
   return share;
 }
 

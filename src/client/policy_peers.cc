@@ -144,9 +144,8 @@ uint64_t PolicyPeers::checksum_version(const Reflector& from) const {
 }
 
 bool PolicyPeers::confirm_checksum(const Reflector& from, uint64_t sum) {
-  api::for_each(cache_, *from.selection().kind, {}, [&sum](const api::ObjectRef& each) {
-    sum -= get_u64(api::object_digest(each->text(), 0).data());
-  });
+  api::for_each(cache_, *from.selection().kind, {},
+                [&sum](const api::ObjectRef& each) { sum -= api::object_digest(each->text(), 0); });
   if (sum == 0) cache_.set_confirmed(*from.selection().kind, true);
   return sum == 0;
 }

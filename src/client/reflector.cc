@@ -78,15 +78,15 @@ void Reflector::run(http::Channel& channel) {
 std::string Reflector::offer_known() {
   offered_.clear();
   std::string digests;
-  api::for_each(reflected_.known(), *selection_.kind, selection_.ns,
-                [&](const api::ObjectRef& object) {
-                  if (!selection_.covers(*object) || offered_.size() >= api::kKnownMax) return;
-                  const bool is_view =
-                      selection_.accept == api::kNetworkViewType ||
-                      (selection_.kind == &api::kNode && object->name() != selection_.own_node);
-                  digests += api::object_digest(object->text(), is_view ? 0 : object->version());
-                  offered_.push_back(object);
-                });
+  api::for_each(
+      reflected_.known(), *selection_.kind, selection_.ns, [&](const api::ObjectRef& object) {
+        if (!selection_.covers(*object) || offered_.size() >= api::kKnownMax) return;
+        const bool is_view =
+            selection_.accept == api::kNetworkViewType ||
+            (selection_.kind == &api::kNode && object->name() != selection_.own_node);
+        put_u64(digests, api::object_digest(object->text(), is_view ? 0 : object->version()));
+        offered_.push_back(object);
+      });
   return base64url(digests);
 }
 

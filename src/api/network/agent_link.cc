@@ -35,13 +35,13 @@ Duration heartbeat_grace(json::Node node) {
                   seconds(static_cast<int64_t>(std::min(interval, kHeartbeatSecondsMax) * 5 / 2)));
 }
 
-std::string object_digest(std::string_view normal_text, uint64_t version) {
+uint64_t object_digest(std::string_view normal_text, uint64_t version) {
   std::string prefix;
   put_u64(prefix, version);
   pki::Sha256 hash;
   hash.add(prefix);
   hash.add(normal_text);
-  return hash.finish().substr(0, kDigestBytes);
+  return get_u64(hash.finish().data());
 }
 
 std::string node_view(std::string_view text) {

@@ -32,8 +32,8 @@ Duration heartbeat_grace(json::Node node);
 
 // Marks an agent's watch. The value is the number of seconds between bookmarks; 0 means none.
 inline constexpr std::string_view kAgentWatchHeader = "coracle-watch";
-// With sendInitialEvents: object_digest() of each object that the agent has, concatenated, in
-// base64url. The server leaves these objects out.
+// With sendInitialEvents: object_digest() of each object that the agent has, as put_u64()
+// appends them, in base64url. The server leaves these objects out.
 inline constexpr std::string_view kKnownHeader = "coracle-known";
 // On the bookmark that ends the initial events: one bit for each digest, in the request's order and
 // lowest bit first, set if the object is unchanged. In base64url.
@@ -48,7 +48,7 @@ inline constexpr size_t kKnownMax = 4096;  // their header must fit nghttp2's li
 
 // Covers the content, because a server that was restored from an image reuses versions. `version`
 // is 0 for a view, which stays the same while its object changes.
-std::string object_digest(std::string_view normal_text, uint64_t version);
+uint64_t object_digest(std::string_view normal_text, uint64_t version);
 
 // What an agent needs of the Nodes of others, from and to the normal form. A change of a Node that
 // leaves this the same is not sent.

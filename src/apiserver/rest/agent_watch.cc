@@ -59,8 +59,7 @@ bool AgentWatch::is_known(std::string_view name, std::string_view text, uint64_t
   if (known_.empty()) return false;
   const bool reduced = is_reduced(name);
   const std::string sent = reduced ? view(text) : api::without_managers(text);
-  const std::string digest = api::object_digest(sent.empty() ? text : sent, reduced ? 0 : version);
-  return is_known(get_u64(digest.data()));
+  return is_known(api::object_digest(sent.empty() ? text : sent, reduced ? 0 : version));
 }
 
 bool AgentWatch::is_known(uint64_t digest) {

@@ -147,7 +147,9 @@ bool Watcher::send_row(const store::Rows::Row& row) {
 }
 
 bool Watcher::send_view(std::string_view type, std::string_view view, uint64_t version) {
-  return send(object_event(type, {terms_.kind, view, version}, {}, {}, false));
+  std::string event;
+  append_plain_event(event, type, view, version);
+  return send(event);
 }
 
 bool Watcher::catch_up() {

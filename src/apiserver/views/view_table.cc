@@ -44,14 +44,14 @@ bool ViewTable::update(std::string_view key, std::string_view text, uint64_t ver
     entry.digest = 0;
   } else {
     entry.view = std::string(view);  // without spare capacity
-    entry.digest = get_u64(api::object_digest(view, is_versioned ? version : 0).data());
+    entry.digest = api::object_digest(view, is_versioned ? version : 0);
   }
   checksum_ += entry.digest;
   bytes_ += bytes_of(entry);
   versions_[entries_.emplace(version, std::move(entry)).first->second.key] = version;
 
   while (removals_.size() > kRemovalsMin + entries_.size() / 4) {
-    raise_floor(*removals_.begin());
+    mark_compacted(*removals_.begin());
     take(*removals_.begin());
   }
   return true;

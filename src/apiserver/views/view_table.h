@@ -27,10 +27,11 @@ class ViewTable {
 
   // `text` is the stored object, or empty if it was deleted. False: agents see no difference.
   bool update(std::string_view key, std::string_view text, uint64_t version);
-  void raise_floor(uint64_t version) { floor_ = std::max(floor_, version); }
+  void mark_compacted(uint64_t version) { compacted_ = std::max(compacted_, version); }
 
   const Entries& entries() const { return entries_; }
-  uint64_t floor() const { return floor_; }        // A reader before it may have missed a removal.
+  // A reader before this version may have missed a removal.
+  uint64_t compacted() const { return compacted_; }
   uint64_t checksum() const { return checksum_; }  // api::kChecksumAnnotation
   size_t bytes() const { return bytes_; }
 
@@ -42,7 +43,7 @@ class ViewTable {
   Entries entries_;
   std::map<std::string_view, uint64_t> versions_;  // by the keys in entries_
   std::set<uint64_t> removals_;
-  uint64_t floor_ = 0;
+  uint64_t compacted_ = 0;
   uint64_t checksum_ = 0;
   size_t bytes_ = 0;
 };

@@ -45,7 +45,7 @@ void ViewWatcher::on_own_node_changed() {
 size_t ViewWatcher::serve(const ViewTable& table) {
   if (is_listing_ && cursor_ == 0) listed_at_ = store_.version();
   const bool has_checksum = is_listing_ && agent_->since() > 0;  // It reveals a missed removal.
-  if (!has_checksum && std::max(cursor_, listed_at_) < table.floor())
+  if (!has_checksum && std::max(cursor_, listed_at_) < table.compacted())
     return fail_with(too_old(cursor_, store_.version()));
   if (std::exchange(has_own_node_changed_, false)) {
     Result<api::ObjectRef> own = store_.find(api::kNode, {}, node());

@@ -137,7 +137,7 @@ Result<> ViewWatches::load_slice(Resource& resource) {
   for (size_t bytes = 0; bytes < limits::kSliceBytes; bytes += row.text.size()) {
     if (!TRY(rows->next(row))) {
       resource.loading_after.reset();
-      resource.table->raise_floor(store_.version());
+      resource.table->mark_compacted(store_.version());
       for (const auto& [node, watcher] : resource.watchers)
         enqueue(*watcher);
       break;

@@ -21,7 +21,7 @@ std::string group_key(const PolicyPod& pod) {
 }  // namespace
 
 bool RemotePods::set(std::string_view key, PolicyPod pod) {
-  const uint64_t id = get_u64(api::object_digest(key, 0).data());
+  const uint64_t id = api::object_digest(key, 0);
   std::vector<Member> wanted;
   for (const Ip& address : std::exchange(pod.addresses, {})) {
     wanted.push_back({id, groups_.try_emplace(group_key(pod), Group{pod}).first, address});

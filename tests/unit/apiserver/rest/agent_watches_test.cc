@@ -194,7 +194,7 @@ TEST_F(AgentWatches, AChecksumCoversWhatWasNotSentAgain) {
   EXPECT_TRUE(agent.answer->finished);
   uint64_t sum = 0;
   for (const auto& [name, text] : agent.objects)
-    sum += get_u64(api::object_digest(text, 0).data());
+    sum += api::object_digest(text, 0);
   EXPECT_EQ(parse_unsigned(agent.checksum), sum);
 }
 
