@@ -10,6 +10,7 @@ import re
 import time
 
 import manifests
+import network
 import records
 import workloads
 from churn import SHORT_NAMESPACES
@@ -36,7 +37,8 @@ class Survey:
         checks = [self.daemons, self.nodes, self.leftovers, self.pod_states, self.shipped_objects, self.containers, self.members,
                   self.virtual_addresses]
         if not self.is_empty:
-            checks += [self.claims, self.pod_addresses, self.services, self.files_of_pods, self.pod_network, self.webhooks, self.logs]
+            checks += [self.claims, self.pod_addresses, self.encryption, self.services, self.files_of_pods, self.pod_network,
+                       self.webhooks, self.logs]
         return next((found for check in checks if (found := list(check()))), [])
 
     def daemons(self):
@@ -132,6 +134,13 @@ class Survey:
             address, node = pod["status"]["podIP"], pod["spec"]["nodeName"]
             if ipaddress.ip_address(address) not in ipaddress.ip_network(self.ranges[node]):
                 yield f"{name_of(pod)} has {address}, but {node} has {self.ranges[node]}"
+
+    def encryption(self):
+        for device in devices if network.is_encrypted else []:
+            for pod in self.apps["each"]:
+                route = device.run("ip route get " + pod["status"]["podIP"])
+                if pod["spec"]["nodeName"] != device.name and " dev wg.coracle0 " not in route.out:
+                    yield f"{device.name} does not encrypt for {pod['spec']['nodeName']}: {route}"
 
     def services(self):
         wanted = {NAMESPACE + "/endpointslices?labelSelector=kubernetes.io/service-name%3Dweb":

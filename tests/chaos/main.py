@@ -46,6 +46,7 @@ def parse_options():
     parser.add_argument("--seconds", type=int, default=80, help="how long the faults last")
     parser.add_argument("--servers", type=int, choices=(3, 5), default=3)
     parser.add_argument("--far", choices=("routed", "nat"), help="how the far agent is connected; by default, even seeds use NAT")
+    parser.add_argument("--encryption", choices=("none", "wireguard"), help="by default, the seeds 2, 3, 6, 7 and so on use WireGuard")
     parser.add_argument("--faults", type=some_of(faults.FAULTS), default=faults.ALL, help="kinds, separated by commas")
     parser.add_argument("--gentle", action="store_true", help="only faults that end no daemon, so that its leaks add up")
     parser.add_argument("--tasks", type=some_of(tasks.TASKS), default=list(tasks.TASKS), help="the operator's, separated by commas")
@@ -57,14 +58,16 @@ def parse_options():
 def start_cluster(options, rng):
     is_behind_nat = options.far == "nat" if options.far else options.seed % 2 == 0
     network.add_far_subnet(is_behind_nat)
-    if is_behind_nat:
+    encryption = options.encryption or ("wireguard" if options.seed % 4 >= 2 else "none")
+    network.is_encrypted = encryption == "wireguard"
+    if is_behind_nat and not network.is_encrypted:
         workloads.isolated_nodes.append(FAR_NODE)
     for service in (registry, webhook, records):
         service.start()
     devices.extend(Device(number, "server") for number in range(1, options.servers + 1))
     devices.extend([Device(6, "agent"), Device(7, "agent", network.FAR)])
     first = devices[0]
-    first.power_on(token=TOKEN)
+    first.power_on(token=TOKEN, **{"pod-encryption": encryption})
     assert until(120, lambda: client.log_in(first)), "the first server does not start"
     for device in devices[1:]:
         device.power_on(token=TOKEN, join=[first.ip, network.API_VIP])

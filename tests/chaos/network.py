@@ -12,6 +12,7 @@ LAN, FAR = "172.30.0", "172.30.1"
 BRIDGES = {LAN: "br0", FAR: "far"}
 LAPTOP, API_VIP, WEB_ADDRESS = LAN + ".254", LAN + ".100", LAN + ".200"
 POOL = [f"{LAN}.{host}" for host in range(200, 210)]
+is_encrypted = False  # the Pod network
 
 
 def add_far_subnet(is_behind_nat):

@@ -29,6 +29,8 @@ fi
 require_root chaos ${#seeds[@]}
 [ -e /dev/loop-control ] || skip_suite chaos "needs loop devices" ${#seeds[@]}
 "$TOP/tools/clients.sh"
+"$TOP/tools/image_tools.sh" wireguard
+PATH=$PATH:$TOP/build/image-tools/wireguard  # for a kernel without WireGuard
 results=$TOP/build/test-chaos
 mkdir -p "$results"
 for source in cluster/shifted_clock field/slow_sync; do
