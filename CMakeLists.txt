@@ -185,7 +185,7 @@ room(store src/store raft api pki json base PkgConfig::SQLITE)
 room(peer src/peer raft http pki base) # of store only an interface
 room(apiserver src/apiserver client streams store api http pki json base)
 room(controllers src/controllers api pki json base)
-room(scheduler src/scheduler api json base)
+room(scheduler src/scheduler api budget json base)
 room(proxy src/proxy api http budget json base)
 room(node src/node grpc api cel http json pki base PkgConfig::ZLIB PkgConfig::ZSTD)
 room(config src/config node store api json base)

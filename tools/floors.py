@@ -29,7 +29,7 @@ MAY_INCLUDE = {module: set(allowed.split()) for module, allowed in {
     "apiserver": "base port budget json http pki cel api store client streams",
     # These four reach the API only through api/client.h.
     "controllers": "base port json pki api",
-    "scheduler": "base port json api",
+    "scheduler": "base port budget json api",
     "proxy": "base port budget json http api",
     "node": "base port budget json http pki cel api grpc",
     "config": "base port budget json api store node",

@@ -180,7 +180,7 @@ void Scheduler::report_refused(const Binding& binding, const Error& error) {
   if (error.code == Code::kConflict || error.code == Code::kNotFound) return;
   events_of(*object).warning(*object, "FailedScheduling", error.message);
   set_condition(
-      binding.pod, object,
+      binding.pod, object, pod,
       {"SchedulerError", error.message, std::string(pod["status"]["nominatedNodeName"].string())});
 }
 
@@ -231,10 +231,29 @@ void Scheduler::fail(const Attempt& attempt, const Choice& choice) {
   if (!verdict.node.empty()) stuck.helped_by |= kPodGone | kNodeTaints | kNodeGone;
   stuck.helps_seen = helps_;  // room that it gave up itself is for others
   wanted_ |= stuck.helped_by;
-  // An Event is a write even if it only counts: a crowd that is tried again and again tells so now
-  // and then.
-  const bool is_news = set_condition(attempt.name, object, verdict);
-  if (!is_news && clock_.now() < stuck.tell_again) return;
+  report_unschedulable(attempt.name, object, verdict);
+}
+
+// The message counts nodes, so each change of a Node would rewrite all pending Pods. That wears the
+// flash, and displaces the history that lists and watches need.
+void Scheduler::report_unschedulable(const PodName& name,
+                                     const api::ObjectRef& object,
+                                     const Verdict& verdict) {
+  json::Tree tree;
+  const json::Node pod = object->parse(tree);
+  const Difference difference = compare(pod, verdict);
+  Stuck& stuck = stuck_.find(name)->second;
+  stuck.is_report_due = false;
+  if (difference == Difference::kNone && clock_.now() < stuck.tell_again) return;
+  if (difference != Difference::kMore) {
+    if (!repeated_reports_.allows({}, clock_.now())) {
+      stuck.is_report_due = true;
+      if (!timer_->armed()) timer_->arm(clock_.now() + kDeferredReportInterval);
+      return;
+    }
+    repeated_reports_.spend({}, clock_.now());
+  }
+  set_condition(name, object, pod, verdict);
   stuck.tell_again = clock_.now() + kTellAgain;
   events_of(*object).warning(*object, "FailedScheduling", verdict.message);
 }
@@ -317,17 +336,21 @@ void Scheduler::withdraw(const PodName& name) {
   try_again(name);
 }
 
-bool Scheduler::set_condition(const PodName& name,
-                              const api::ObjectRef& object,
-                              const Verdict& verdict) {
-  json::Tree pod_tree;
-  const json::Node pod = object->parse(pod_tree);
+Scheduler::Difference Scheduler::compare(json::Node pod, const Verdict& verdict) {
   const json::Node before = api::find_condition(pod["status"], "PodScheduled");
-  if (before["status"].string() == "False" && before["reason"].string() == verdict.reason &&
-      before["message"].string() == verdict.message &&
-      before["observedGeneration"].integer() == pod["metadata"]["generation"].integer() &&
-      pod["status"]["nominatedNodeName"].string() == verdict.node)
-    return false;
+  if (before["status"].string() != "False" || before["reason"].string() != verdict.reason ||
+      before["observedGeneration"].integer() != pod["metadata"]["generation"].integer() ||
+      pod["status"]["nominatedNodeName"].string() != verdict.node)
+    return Difference::kMore;
+  return before["message"].string() == verdict.message ? Difference::kNone : Difference::kMessage;
+}
+
+void Scheduler::set_condition(const PodName& name,
+                              const api::ObjectRef& object,
+                              json::Node pod,
+                              const Verdict& verdict) {
+  if (compare(pod, verdict) == Difference::kNone) return;
+  const json::Node before = api::find_condition(pod["status"], "PodScheduled");
   json::Tree tree;
   const json::Node status = tree.make_object();
   if (before) status.array("conditions").append(before);  // for its time, if it has one
@@ -338,7 +361,6 @@ bool Scheduler::set_condition(const PodName& name,
   else if (!pod["status"]["nominatedNodeName"].string().empty())
     status.set_null("nominatedNodeName");
   verdicts_[patch_status(name, object, status)] = name;
-  return true;
 }
 
 uint64_t Scheduler::patch_status(const PodName& name,

@@ -394,8 +394,15 @@ void Scheduler::retry_stuck() {
   wanted_ = 0;
   Mono next{INT64_MAX};
   std::vector<const Shape*> early;
+  uint64_t reports = 0;
   for (const auto& [name, stuck] : stuck_) {
     wanted_ |= stuck.helped_by;
+    if (stuck.is_report_due && board_.placed(name) == nullptr) {
+      next = std::min(next, clock_.now() + kDeferredReportInterval);
+      if (++reports <= kRepeatedReports.burst &&
+          repeated_reports_.allows({}, clock_.now(), reports))
+        enqueue(name, stuck.what.clone());
+    }
     if (!is_helped(stuck) || board_.placed(name) != nullptr) continue;
     if (stuck.not_before > clock_.now()) {
       next = std::min(next, stuck.not_before);

@@ -17,6 +17,7 @@
 #include "api/client.h"
 #include "api/event_recorder.h"
 #include "api/informer.h"
+#include "budget/rate_limit.h"
 #include "port/clock.h"
 #include "port/random.h"
 #include "scheduler/board.h"
@@ -84,9 +85,10 @@ class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
   struct Stuck {  // a pod that fitted nowhere when last looked at
     uint32_t attempts = 0;
     Mono not_before;
-    Mono tell_again;          // the same, by another Event
-    uint32_t helped_by = 0;   // changes that are worth another try
-    uint64_t helps_seen = 0;  // when it was last tried
+    Mono tell_again;             // the same, by another Event
+    uint32_t helped_by = 0;      // changes that are worth another try
+    bool is_report_due = false;  // repeated_reports_ has deferred its condition or Event
+    uint64_t helps_seen = 0;     // when it was last tried
     Candidate what;
   };
   // Others went to make room for it: it counts there before it is placed.
@@ -159,8 +161,15 @@ class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
     std::string message;
     std::string node;  // nominated
   };
-  // False: it says so already.
-  bool set_condition(const PodName& pod, const api::ObjectRef& object, const Verdict& verdict);
+  enum class Difference : uint8_t { kNone, kMessage, kMore };
+  static Difference compare(json::Node pod, const Verdict& verdict);
+  void report_unschedulable(const PodName& name,
+                            const api::ObjectRef& object,
+                            const Verdict& verdict);
+  void set_condition(const PodName& name,
+                     const api::ObjectRef& object,
+                     json::Node pod,
+                     const Verdict& verdict);
   void withdraw(const PodName& pod);
   uint64_t patch_status(const PodName& pod, const api::ObjectRef& object, json::Node status);
   uint64_t submit(api::Call call);  // its token
@@ -169,6 +178,8 @@ class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
   api::EventRecorder& events_of(const api::Object& pod);
 
   static constexpr size_t kHelps = 12;  // bits of Help
+  static constexpr budget::RateLimit::Rate kRepeatedReports{100, seconds(20)};
+  static constexpr Duration kDeferredReportInterval = seconds(2);
 
   api::Client& client_;
   port::Clock& clock_;
@@ -191,6 +202,7 @@ class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
   std::map<PodName, Preparing> preparing_;
   std::map<uint64_t, PodName> volume_calls_;
   std::map<uint64_t, Reserving> reserving_;  // by the token of the call under way
+  budget::RateLimit repeated_reports_{kRepeatedReports};
   uint64_t next_token_ = 1;
   size_t under_way_ = 0;  // calls
   size_t overdue_ = 0;    // of them from before stop(): no others go out until they are answered

@@ -125,6 +125,32 @@ TEST_F(SchedulerRuns, SaysAgainWhyAPodWaitsIfThatWasNotWritten) {
   EXPECT_TRUE(condition_of("a").starts_with("False Unschedulable"));
 }
 
+TEST_F(SchedulerRuns, NewNodesDoNotRewriteAllPendingPodsAtOnce) {
+  constexpr size_t kPods = 400;
+  const auto pods_that_say = [this](std::string_view nodes) {
+    size_t count = 0;
+    for (size_t i = 0; i < kPods; ++i)
+      count += condition_of(std::to_string(i).c_str()).find(nodes) != std::string::npos;
+    return count;
+  };
+  put_node("n1", "1");
+  for (size_t i = 0; i < kPods; ++i)
+    put_pod(std::to_string(i), "2");
+  scheduler_.start();
+  world_.run_for(seconds(2));
+  EXPECT_EQ(pods_that_say("0/1 nodes"), kPods);
+
+  put_node("n2", "1");
+  world_.run_for(seconds(10));
+  EXPECT_GE(pods_that_say("0/2 nodes"), 100u);
+  EXPECT_LE(pods_that_say("0/2 nodes"), 150u);
+  put_node("n3", "2");
+  settle();
+  EXPECT_EQ(bound().size(), 1u);
+  world_.run_for(minutes(2));
+  EXPECT_EQ(pods_that_say("0/3 nodes"), kPods - 1);
+}
+
 TEST_F(SchedulerRuns, TellsOfEveryPodOfALargeBurst) {
   constexpr int kNodes = 60;
   constexpr int kPods = 600;
