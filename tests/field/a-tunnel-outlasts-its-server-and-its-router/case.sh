@@ -69,8 +69,9 @@ boot "$holder"
 start_server "$holder"
 settle
 eventually 10 is_reached_by "$holder"
-equal "times that the agent was NotReady" \
-  "$(ks 1 get events --field-selector involvedObject.name=h7,reason=NodeNotReady -o name | wc -l)" 0
+uid=$(ks 1 get node h7 -o 'jsonpath={.metadata.uid}')  # Other cases have left Events of their h7.
+times_not_ready() { ks 1 get events --field-selector "involvedObject.uid=$uid,reason=NodeNotReady" -o name | wc -l; }
+equal "times that the agent was NotReady" "$(times_not_ready)" 0
 
 # A dead agent: errors at once, and NotReady 40 s after its last heartbeat.
 crash 7
@@ -84,5 +85,6 @@ done
 is_lost() { ks 1 get node h7 --no-headers | grep NotReady; }
 eventually 40 is_lost
 timed "NotReady after the power cut" $(($(milliseconds) - died)) 41000
+eventually_equal 10 1 times_not_ready
 ks 1 -n "$NS" delete pods --all --force > /dev/null 2>&1
 ks 1 delete node h7 > /dev/null
