@@ -24,7 +24,7 @@ sample() {  # sample N: lines of "host resource amount"
 k -n "$NS" create -f "$here/service.yaml" > /dev/null
 round=0 end=$((SECONDS + ${SOAK_MINUTES:-120} * 60))
 while [ $SECONDS -lt $end ]; do
-  round=$((round + 1))
+  round=$((round + 1)) next=$((SECONDS + 20))
   through=("$KUBECTL" --server "https://$(url_host $((round % 3 + 1))):6443")
   {
     "${through[@]}" create namespace "round-$round"
@@ -38,6 +38,8 @@ while [ $SECONDS -lt $end ]; do
   } > "$WORK/round.log" 2>&1 || fail "round $round: $(cat "$WORK/round.log")"
   sleep 3
   for n in $SERVERS $AGENTS; do sample "$n"; done >> "$WORK/samples"
+  # The store holds the Events of an hour, so its size is flat only at a constant rate.
+  sleep $((next > SECONDS ? next - SECONDS : 0))
 done
 echo "$round rounds"
 python3 "$here/trend.py" "$WORK/samples"
