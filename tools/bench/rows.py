@@ -115,7 +115,7 @@ ARM_COMPARISONS = [
         ("create", "a Pod create", None), ("start", "a Pod start", None), ("unpack", "unpacking each MiB of a gzip layer", None))]
 
 FIGURES = [
-    Figure("server.size", "MiB of the stripped program", 5),
+    Figure("server.size", "MiB of the stripped program", 6.5),
     Figure("server.boot", "ms for a start on existing data"),
     Figure("server.rss", "MiB of an idle server", 13),
     Figure("server.idle", "% of a core for it", 0.1),
