@@ -23,6 +23,12 @@ set(CMAKE_CXX_FLAGS_RELEASE "-Os -g1")
 set(CMAKE_C_FLAGS_RELEASE "-Os -g1")
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")
 
+# ccache's preprocessor mode reuses a precompiled header after a change of comments. GCC recognizes "#pragma once" files by their
+# bytes, and would then include the changed one twice. The depend mode compares the files themselves.
+if(CMAKE_CXX_COMPILER_LAUNCHER MATCHES "ccache$")
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_DEPEND=1 ${CMAKE_CXX_COMPILER_LAUNCHER})
+endif()
+
 add_compile_options(-Wall -Wextra $<$<BOOL:${CORACLE_WERROR}>:-Werror> -ffunction-sections -fdata-sections
   -fstack-protector-strong -fPIE
   "$<$<COMPILE_LANGUAGE:CXX>:-fno-exceptions;-fno-rtti;-Wpedantic;-Wconversion;-Wshadow>")
