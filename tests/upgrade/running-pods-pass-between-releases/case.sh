@@ -26,9 +26,10 @@ run_pod old
 links() { host 6 ip -o link show master coracle0 | cut -d@ -f1; }
 link=$(links)
 ks 6 wait --for=condition=Ready pod/old
+address=$(ks 6 get pod old -o 'jsonpath={.status.podIP}')
 # shellcheck disable=SC2016
 host 6 sh -c 'until [ -e "$2" ]; do busybox ping -q -c 1 -W 20 "$1" > /dev/null || exit; sleep 0.02; done' - \
-  "$(ks 6 get pod old -o 'jsonpath={.status.podIP}')" "$WORK/h6/upgraded" &
+  "$address" "$WORK/h6/upgraded" &
 pings=$!
 stop_daemon 6
 start_server 6
