@@ -66,6 +66,15 @@ void Ticker::on_slice_end() {
   }
 }
 
+// The commit index reaches the disk with the next entries, and without a leader none come. A boot
+// without a quorum would then lack the last applied writes, such as a Pod that this node runs. The
+// wait keeps this sync from delaying the votes of an ordinary election.
+void Ticker::record_commit_without_leader() {
+  if (raft_.machine().leader() != raft::kNobody) return;
+  if (++leaderless_ticks_ == uint64_t{4} * parts_.options.timing.election_ticks)
+    storage_.appender()->push_commit(raft_.applied().index);
+}
+
 void Ticker::on_tick() {
   if (status_.stopped()) return;
   const Mono now = parts_.clock.now();
@@ -80,6 +89,7 @@ void Ticker::on_tick() {
     silent_ticks_ = 0;
     raft_.give({.kind = raft::Input::Kind::kForgetLeader});
   }
+  record_commit_without_leader();
   listener_.on_time_passed(now);
   if (raft_.leads()) listener_.on_leader_tick();
 }

@@ -29,6 +29,7 @@ class Ticker final : port::Alarm, SliceListener {
   void on_leader_contact() { silent_ticks_ = 0; }
   void on_leader_changed() {
     silent_ticks_ = 0;
+    if (raft_.machine().leader() != raft::kNobody) leaderless_ticks_ = 0;
     if (std::exchange(deferred_ticks_, 0) > 0) tick_timer_->arm(tick_due_);
   }
 
@@ -38,6 +39,7 @@ class Ticker final : port::Alarm, SliceListener {
     status_.schedule_turn();
   }
   void keep_heartbeat_interval(Mono now);
+  void record_commit_without_leader();
   void on_slice_end() override;
   void on_tick();
 
@@ -52,6 +54,7 @@ class Ticker final : port::Alarm, SliceListener {
   Mono tick_due_;
   uint32_t deferred_ticks_ = 0;  // that the timer waits for, beyond the one at tick_due_
   uint32_t silent_ticks_ = 0;    // since a leader was heard of
+  uint64_t leaderless_ticks_ = 0;
 };
 
 }  // namespace coracle::store

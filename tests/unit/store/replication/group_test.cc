@@ -366,6 +366,20 @@ TEST_F(GroupTest, AWholeClusterSurvivesAPowerCut) {
     EXPECT_EQ(value(id, "a"), "29");
 }
 
+TEST_F(GroupTest, AnIsolatedMemberRestartsWithAllThatItApplied) {
+  grow(3, 1);
+  ASSERT_NE(put(1, "a", "last"), 0u);
+  ASSERT_TRUE(group.settle_all());
+  for (raft::NodeId id = 1; id <= 4; ++id)
+    group.net().cut_off(id);
+  world.run_for(seconds(6));
+  for (raft::NodeId id = 1; id <= 4; ++id) {
+    group.cut_power(group.peer(id));
+    ASSERT_TRUE(group.open(group.peer(id)));
+    EXPECT_EQ(value(id, "a"), "last") << id;
+  }
+}
+
 TEST_F(GroupTest, LearnersFollowAndForwardButDoNotCount) {
   grow(1, 2);
   EXPECT_NE(put(3, "a", "1"), 0u);
