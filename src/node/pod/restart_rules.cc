@@ -56,14 +56,13 @@ void reset_containers(PodRecord& record, json::Node pod, Mono now) {
 void recall_runs(PodRecord& record, json::Node pod, Wall now) {
   for (const ContainerSpec& spec : containers_of(pod)) {
     ContainerState& state = *record.find(spec.name());
-    if (state.run != RunState::kWaiting || state.ended || state.before ||
-        restart_policy(pod, spec.node) != RestartPolicy::kNever)
-      continue;
+    if (state.run != RunState::kWaiting || state.ended || state.before) continue;
     for (const json::Node known : pod["status"]["containerStatuses"]) {
       const json::Node ended = known["state"]["terminated"];
       const json::Node run = ended ? ended : known["state"]["running"];
       if (known["name"].string() != state.name || !run) continue;
       state.run = RunState::kTerminated;
+      state.interrupted = true;
       Termination& end = state.ended.emplace();
       end.exit_code = ended ? static_cast<int>(ended["exitCode"].integer()) : kUnknownExit;
       end.reason = ended ? ended["reason"].string() : kUnknownReason;

@@ -22,8 +22,8 @@ bool may_restart_all(json::Node pod);
 // Once no container runs: the Pod begins again with its first init container, in the same sandbox.
 void reset_containers(PodRecord& record, json::Node pod, Mono now);
 
-// A power cut may have taken the record, or its last changes. Containers that are never restarted
-// and have run, by the Pod's status, must not run again.
+// A power cut may have taken the record, or its last changes. Containers that have run, by the
+// Pod's status, count as ended: their restart policy applies, and a new start is a restart.
 void recall_runs(PodRecord& record, json::Node pod, Wall now);
 
 }  // namespace coracle::node

@@ -196,6 +196,18 @@ TEST_F(CrashLoopTest, APodThatNeverRestartsDoesNotRunAgainWithoutItsRecord) {
   EXPECT_EQ(container_state()["terminated"]["reason"].string(), "ContainerStatusUnknown");
 }
 
+TEST_F(CrashLoopTest, RestartsAreCountedWithoutTheRecord) {
+  run_pod("Always");
+  for (int cuts = 1; cuts <= 2; ++cuts) {
+    cut_power();
+    ASSERT_TRUE(disk().remove_tree(path("")));
+    start();
+    run(seconds(5));
+    EXPECT_TRUE(container_state()["running"]);
+    EXPECT_EQ(restarts(), cuts);
+  }
+}
+
 TEST_F(CrashLoopTest, ARunThatNoServerHeardOfIsSynced) {
   cluster_.is_unreachable = true;
   run_pod("Never");
