@@ -35,10 +35,11 @@ Result<> SpaceGuard::require(uint64_t bytes) {
   if (lacks_inodes)
     return fail(Code::kTooLarge, join({"no space left on the disk: only ",
                                        std::to_string(space.inodes_free), " inodes are free"}));
+  const uint64_t missing = bytes + reserve_.bytes - space.available;
   return fail(Code::kTooLarge,
-              join({"no space left on the disk: at least ", human_size(bytes), " more are needed, ",
-                    human_size(space.available), " are free, and ", human_size(reserve_.bytes),
-                    " stay reserved for running Pods"}));
+              join({"no space left on the disk: at least ", human_size(missing),
+                    " more are needed, ", human_size(space.available), " are free, and ",
+                    human_size(reserve_.bytes), " stay reserved for running Pods"}));
 }
 
 Result<> SpaceGuard::charge(uint64_t bytes) {

@@ -161,7 +161,7 @@ TEST_F(UnpackingTest, TheLimitCountsAllFilesButNoHoles) {
 
 TEST_F(UnpackingTest, ContentEntriesAndOmittedDirectoriesAllNeedSpace) {
   medium.faults().capacity = 0x100000;
-  EXPECT_NE(add(pax_header("size=3145728") + file("f")).find("at least 3.0 MiB"),
+  EXPECT_NE(add(pax_header("size=3145728") + file("f")).find("at least 2.0 MiB"),
             std::string::npos);
   // With room for one empty entry.
   for (const std::string& entries : {folder("a") + folder("b"), folder("a/b"), file("a")}) {
@@ -180,9 +180,10 @@ TEST_F(UnpackingTest, TheReserveOfBytesAndInodesStaysFree) {
   EXPECT_TRUE(guard.charge((1 << 20) - 1));
   EXPECT_FALSE(guard.has_refused());
   for (int attempt = 0; attempt < 2; ++attempt)
-    EXPECT_EQ(guard.charge(1).error().message,
-              "no space left on the disk: at least 1.0 MiB more are needed, 1.5 MiB are free, and "
-              "1.0 MiB stay reserved for running Pods");
+    EXPECT_EQ(
+        guard.charge(1).error().message,
+        "no space left on the disk: at least 512.0 KiB more are needed, 1.5 MiB are free, and "
+        "1.0 MiB stay reserved for running Pods");
   EXPECT_TRUE(guard.has_refused());
   EXPECT_TRUE(SpaceGuard(disk, "/", {0, disk.space("/")->inodes_free})
                   .require(0)
