@@ -96,4 +96,8 @@ std::string how_to_add_pod_range(const State& state) {
                kPodRangesAnnotation, "=", kept, "NEW-CIDR`"});
 }
 
+std::string pod_range_wait_message(const State& state) {
+  return "the Node waits for its Pod range; if none is free, " + how_to_add_pod_range(state);
+}
+
 }  // namespace coracle::api

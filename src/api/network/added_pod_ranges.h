@@ -34,5 +34,7 @@ bool ignores_added_pod_ranges(const Object& node);
 
 // For a node that waits for its part: the command, with the ranges that it must keep.
 std::string how_to_add_pod_range(const State& state);
+// The same, as the status of its daemon.
+std::string pod_range_wait_message(const State& state);
 
 }  // namespace coracle::api

@@ -13,7 +13,7 @@ std::string missing_pod_range(ApiConnection& connection, const std::string& node
   const api::State& known = connection.client().state();
   if (connection.is_foreign() || !known.get(api::kNode, {}, node) || own_pod_range(known, node))
     return {};
-  return "the Node waits for its Pod range; if none is free, " + api::how_to_add_pod_range(known);
+  return api::pod_range_wait_message(known);
 }
 
 }  // namespace

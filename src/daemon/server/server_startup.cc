@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/server/server_startup.h"
 
+#include "api/network/added_pod_ranges.h"
 #include "api/ports.h"
 #include "base/log.h"
 #include "cluster/network_files.h"
@@ -19,6 +20,15 @@ constexpr Duration kStatePollInterval = milliseconds(20);
 constexpr Duration kWaitReportDelay = seconds(10);
 constexpr Duration kIp4Patience = seconds(15);
 constexpr Duration kIp4PollInterval = milliseconds(250);
+
+std::string reason_for_wait(const store::Store& store, const std::string& node) {
+  if (store.may_serve_cached() && store.get(api::kNode, {}, node))
+    return api::pod_range_wait_message(store);
+  return join(
+      {"the cluster state has not arrived from the leader yet; a large store takes time, and "
+       "otherwise check that the other servers have a quorum and that TCP port ",
+       std::to_string(api::kMemberPort), " is open in both directions"});
+}
 
 }  // namespace
 
@@ -284,11 +294,8 @@ Result<Input> ServerStartup::await_state() {
 }
 
 void ServerStartup::report_wait() {
-  report_wait_at_.reset();
-  const std::string message =
-      join({"the cluster state has not arrived from the leader yet; a large store takes time, and "
-            "otherwise check that the other servers have a quorum and that TCP port ",
-            std::to_string(api::kMemberPort), " is open in both directions"});
+  const std::string message = reason_for_wait(*state_.store, state_.layout().node_name);
+  if (message == std::exchange(reported_wait_, message)) return;
   LOG(kInfo, "daemon: still waiting", kv("reason", message));
   cluster::write_daemon_status(platform_.disk(), config_.run_dir, {false, message});
 }

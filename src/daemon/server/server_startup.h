@@ -58,6 +58,7 @@ class ServerStartup final : cluster::ClusterSearch::Listener, port::Alarm {
   cluster::QuorumProbe probe_;
   cluster::ServerRejoin rejoin_;
   std::optional<Mono> report_wait_at_;
+  std::string reported_wait_;
   std::optional<Mono> ip4_deadline_;
   std::unique_ptr<port::Timer> poll_;
 };
