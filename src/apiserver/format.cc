@@ -76,10 +76,11 @@ bool is_json(std::string_view type) {
   return type == "application/json" || type == "*/*" || type == "application/*" || type == kYaml;
 }
 
-Error refuse() {
-  return fail(Code::kNotAcceptable,
-              "only the following media types are accepted: application/json, application/yaml, "
-              "application/vnd.kubernetes.protobuf");
+Error refuse(bool offers_protobuf = true) {
+  return fail(
+      Code::kNotAcceptable,
+      join({"only the following media types are accepted: application/json, application/yaml",
+            offers_protobuf ? ", application/vnd.kubernetes.protobuf" : ""}));
 }
 
 bool read_shape(const Clause& clause, Format& format) {
@@ -128,7 +129,7 @@ bool watches_network_view(const Request& request) {
 Result<Format> negotiate(const Request& request, bool offers_protobuf) {
   if (watches_network_view(request)) return Format{Shape::kNetworkView};
   const std::optional<Format> preferred = preferred_format(request, offers_protobuf);
-  if (!preferred) return refuse();
+  if (!preferred) return refuse(offers_protobuf && has_protobuf(request, Shape::kObject));
   Format format = *preferred;
   format.managers = request.user.node().empty();
   if (format.shape != Shape::kTable) return format;

@@ -12,7 +12,9 @@ namespace coracle::apiserver {
 
 class ConnectedAgents {
  public:
-  ConnectedAgents(port::Clock& clock, budget::Budget& budget) : clock_(clock), budget_(budget) {}
+  ConnectedAgents(port::Clock& clock, budget::Budget& budget) : clock_(clock), budget_(budget) {
+    on_count_changed();
+  }
 
   Result<> add_watch(const std::string& node);
   void remove_watch(const std::string& node);

@@ -7,6 +7,7 @@ start_server 6 --memory-budget 16Mi
 export KUBECONFIG=$WORK/h6/kubeconfig
 eventually 10 is_ready 6
 agents_of() { ks "$1" get --raw /metrics | sed -n 's/^coracle_connected_agents //p'; }
+equal "agents of a new server" "$(agents_of 6)" 0
 token=$(token_on 6 create)
 "$BUILD_DIR/coracle_herd" "$token" 0 82 "$(address 6)" > "$WORK/$CASE.herd" 2>&1 &
 herd=$!

@@ -125,7 +125,9 @@ TEST(ProtobufAnswers, AreNotForTablesOrCoraclesOwnKinds) {
   constexpr std::string_view kPlans = "/apis/coracle.io/v1/updateplans";
   EXPECT_EQ(bench.call({.path = kPlans, .accept = kProtobufOrJson})->json()["kind"].string(),
             "UpdatePlanList");
-  EXPECT_EQ(bench.call({.path = kPlans, .accept = kAccept})->status, 406);
+  auto refused = bench.call({.path = kPlans, .accept = kAccept});
+  EXPECT_EQ(refused->status, 406);
+  EXPECT_EQ(refused->body.find("protobuf"), std::string::npos);
   constexpr std::string_view kAsTable = ";as=Table;g=meta.k8s.io;v=v1";
   auto table = bench.call(
       {.path = kMaps, .accept = join({kAccept, kAsTable, ",application/json", kAsTable})});
