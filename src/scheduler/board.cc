@@ -256,7 +256,7 @@ void Board::sweep() {
     if (siblings.empty()) by_ns_.erase(shape.ns);
     it = shapes_.erase(it);
   }
-  sweep_at_ = 2 * shapes_.size() + 256;
+  sweep_at_ = 2 * shapes_.size() + kUnusedShapesMin;
 }
 
 void Board::forget_areas() {

@@ -165,7 +165,8 @@ class Board {
   mutable size_t area_lists_ = 0;
   uint64_t services_age_ = 1;
   uint32_t next_id_ = 1;
-  size_t sweep_at_ = 256;
+  static constexpr size_t kUnusedShapesMin = 16;  // before a sweep; each takes about 5 KiB
+  size_t sweep_at_ = kUnusedShapesMin;
   size_t aloof_pods_ = 0;
   size_t choosy_pods_ = 0;
 };

@@ -80,6 +80,14 @@ TEST_F(Choose, HonoursNodeSelectorAndRequiredAffinity) {
       "small");
 }
 
+TEST_F(Choose, KeepsLittleOfPodsThatAreGone) {
+  node(kLarge);
+  for (int at = 0; at < 300; ++at) {
+    ASSERT_EQ(chosen(R"({"metadata":{"namespace":")" + std::to_string(at) + "\"}}"), "large");
+    ASSERT_LE(board_.shapes().size(), 32u);
+  }
+}
+
 TEST_F(Choose, KeepsTheConstraintsOfLargePodsWithinAPool) {
   node(kLarge);
   const auto large_pod = [](const std::string& ns, const std::string& id) {  // of 200 KB
