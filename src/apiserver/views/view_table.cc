@@ -50,11 +50,16 @@ bool ViewTable::update(std::string_view key, std::string_view text, uint64_t ver
   bytes_ += bytes_of(entry);
   versions_[entries_.emplace(version, std::move(entry)).first->second.key] = version;
 
-  while (removals_.size() > kRemovalsMin + entries_.size() / 4) {
+  while (removals_.size() > kRemovalsMin + entries_.size() / 4)
+    forget_removals(*removals_.begin());
+  return true;
+}
+
+void ViewTable::forget_removals(uint64_t through) {
+  while (!removals_.empty() && *removals_.begin() <= through) {
     mark_compacted(*removals_.begin());
     take(*removals_.begin());
   }
-  return true;
 }
 
 ViewTable::Entry ViewTable::take(uint64_t version) {

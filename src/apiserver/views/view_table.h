@@ -27,6 +27,7 @@ class ViewTable {
 
   // `text` is the stored object, or empty if it was deleted. False: agents see no difference.
   bool update(std::string_view key, std::string_view text, uint64_t version);
+  void forget_removals(uint64_t through);  // a version
   void mark_compacted(uint64_t version) { compacted_ = std::max(compacted_, version); }
 
   const Entries& entries() const { return entries_; }

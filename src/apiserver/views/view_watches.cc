@@ -13,6 +13,7 @@ constexpr size_t kWatchersPerSlice = 4;
 constexpr Duration kSliceInterval = milliseconds(4);
 constexpr Duration kUnusedTableLife = minutes(5);
 constexpr Duration kTableRetryAfter = minutes(10);
+constexpr Duration kRemovalLifeMin = minutes(10);
 // For all tables together.
 constexpr uint64_t kViewBytesMin = 512 * 1024;
 constexpr uint64_t kViewBytesPerNode = 64 * 1024;
@@ -89,6 +90,10 @@ void ViewWatches::on_change(const api::Change& change) {
   if (&object.kind() == &api::kNode) {
     for (auto [at, end] = resource->watchers.equal_range(object.name()); at != end; ++at)
       at->second->on_own_node_changed();
+  }
+  if (clock_.now() >= resource->expiry) {
+    resource->table->forget_removals(std::exchange(resource->expiring_version, change.version));
+    resource->expiry = clock_.now() + kRemovalLifeMin;
   }
   const bool is_deleted = change.type == api::ChangeType::kDeleted;
   if (!resource->table->update(object.key(), is_deleted ? "" : object.text(), change.version))

@@ -42,6 +42,8 @@ class ViewWatches final : port::Alarm {
     std::multimap<std::string_view, ViewWatcher*> watchers = {};  // by node
     Mono last_used = {};
     Mono refused_until = {};
+    Mono expiry = {};  // of the removals up to this version:
+    uint64_t expiring_version = 0;
   };
   using Queue = std::map<uint64_t, ViewWatcher*>;  // by ticket
 

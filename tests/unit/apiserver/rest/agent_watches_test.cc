@@ -180,6 +180,33 @@ TEST_F(AgentWatches, AForgottenRemovalMakesTheAgentList) {
   EXPECT_TRUE(agent.objects.empty());
 }
 
+TEST_F(AgentWatches, RemovalsAreKeptForMinutesOnly) {
+  add_node("gone");
+  std::deque<WatchingAgent> agents;
+  for (const char* name : {"present", "early", "late"})
+    agents.emplace_back(bench_, name, kAllNodes).catch_up();
+  agents[1].disconnect();
+  agents[2].disconnect();
+  bench_.remove(join({kAllNodes, "/gone"}));
+  size_t added = 0;
+  const auto resumes_after = [&](WatchingAgent& agent, int minutes_away) {
+    for (int i = 0; i < minutes_away; ++i) {
+      bench_.world.run_for(minutes(1));
+      add_node(std::to_string(added++));
+      agents[0].catch_up();
+    }
+    agent.connect();
+    bench_.settle();
+    const bool resumes = agent.answer->body.find("DELETED") != std::string::npos;
+    agent.read();
+    agent.catch_up();
+    EXPECT_EQ(agent.objects, nodes_for(""));
+    return resumes;
+  };
+  EXPECT_TRUE(resumes_after(agents[1], 9));
+  EXPECT_FALSE(resumes_after(agents[2], 13));
+}
+
 TEST_F(AgentWatches, AChecksumCoversWhatWasNotSentAgain) {
   for (const char* name : {"a", "b", "c"})
     run_pod(name);
