@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""trend.py SAMPLES: prints the median of each quarter of each series, and fails if one has grown."""
+"""trend.py SAMPLES: prints the median of each fifth of each series, and fails if one has grown."""
 import collections
 import statistics
 import sys
 
-# The quarter that the last one is compared with, and the growth that is allowed. Events accumulate for the first hour.
-LIMITS = {"memory": (2, 256), "disk": (2, 512)}  # KiB
+# The fifth that the last one is compared with, and the growth that is allowed. The first Events expire after 70 minutes.
+LIMITS = {"memory": (3, 128), "disk": (3, 512)}  # KiB
 COUNT_LIMIT = (1, 2)
 
 series = collections.defaultdict(list)
@@ -16,9 +16,9 @@ with open(sys.argv[1], encoding="utf-8") as samples:
 assert series, "no samples"
 has_grown = False
 for (resource, host), amounts in sorted(series.items()):
-    medians = [statistics.median_low(amounts[len(amounts) * i // 4:len(amounts) * (i + 1) // 4]) for i in range(4)]
-    quarter, growth = LIMITS.get(resource, COUNT_LIMIT)
-    grows = medians[3] > medians[quarter] + growth
+    medians = [statistics.median_low(amounts[len(amounts) * i // 5:len(amounts) * (i + 1) // 5]) for i in range(5)]
+    baseline, growth = LIMITS.get(resource, COUNT_LIMIT)
+    grows = medians[-1] > medians[baseline] + growth
     has_grown = has_grown or grows
     print(resource, host, *medians, "FAILED: it grows" if grows else "")
 sys.exit(has_grown)
