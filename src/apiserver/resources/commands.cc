@@ -10,6 +10,7 @@
 #include "apiserver/resources/pod_stream.h"
 #include "apiserver/resources/session_stream.h"
 #include "apiserver/server.h"
+#include "base/bytes.h"
 #include "http/url.h"
 #include "streams/command_runner.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/resources/service_families.h"
 
+#include "base/bytes.h"
 #include "base/ip.h"
 
 namespace coracle::apiserver {

@@ -7,6 +7,7 @@
 #include "api/pod/node_terms.h"
 #include "base/bytes.h"
 #include "base/sort.h"
+#include "controllers/census.h"
 #include "controllers/read_ahead.h"
 #include "controllers/rows.h"
 #include "controllers/workload/daemons.h"

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/log_problems.h"
+#include "base/search.h"
 
 namespace coracle::proxy {
 namespace {
