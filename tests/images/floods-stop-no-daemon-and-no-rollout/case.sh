@@ -24,7 +24,8 @@ mount --bind "$WORK/silent.conf" /etc/resolv.conf
 trap clean_up EXIT
 for n in $SERVERS $AGENTS; do host "$n" mount --bind "$WORK/silent.conf" /etc/resolv.conf; done
 restart_all with_memory_cap $((64 << 20))
-contains "the default budget" "$(ks 1 get --raw /metrics)" 'coracle_budget_limit{resource="memory",tier="reserved"} 4194304'
+# Unlike the reserve, this tier does not depend on which server the agent has chosen.
+contains "the default budget" "$(ks 1 get --raw /metrics)" 'coracle_budget_limit{resource="memory",tier="user"} 9437184'
 pids=$(for n in $SERVERS $AGENTS; do daemon_pid "$n"; done)
 
 deploy() {  # deploy VERSION
