@@ -92,6 +92,8 @@ void forget_back_off(PodRecord& record) {
   for (ContainerState& state : record.containers) {
     state.back_off.reset();
     state.interrupted = true;
+    // A sandbox may report the exits of its containers before its own loss.
+    if (state.run == RunState::kTerminated) state.not_before = {};
     if (state.waiting_reason != "CrashLoopBackOff") continue;
     state.waiting_reason.clear();
     state.waiting_message.clear();

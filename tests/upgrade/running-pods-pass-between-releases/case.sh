@@ -70,9 +70,12 @@ released start_server 6
 check_pod new 2
 check_pod old 2
 check_pod looped 4
+back_offs() { ks 6 get events --field-selector reason=BackOff -o name; }
+before=$(back_offs)
 crash 6
 boot 6
 start_server 6
 check_pod new 3
 check_pod old 3
 check_pod looped 5
+equal "back-offs after a reboot" "$(back_offs)" "$before"
