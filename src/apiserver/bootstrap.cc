@@ -137,7 +137,8 @@ class Bootstrap::Write final : public Exchange {
   void reply(Reply) override { owner_.written(*this, true); }
   void fail(const Error& error, std::string_view) override {
     const bool there = error.code == Code::kAlreadyExists;
-    if (!there && error.code != Code::kConflict)  // another server reconciles the same role
+    const bool is_expected = there || error.code == Code::kConflict;  // another server was first
+    if (!is_expected && std::exchange(step.logged_error, error.message) != error.message)
       log_api_error("apiserver: cannot create a bootstrap object", error);
     owner_.written(*this, there);
   }

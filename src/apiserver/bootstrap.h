@@ -35,6 +35,7 @@ class Bootstrap final : port::Alarm, api::Feed {
     std::string body;
     bool update;                  // replace what is there; else leave it
     std::string reconciled = {};  // of a role or binding that is there and lacks something
+    std::string logged_error = {};
   };
   void add_steps();
   void add_extension_steps();
