@@ -5,7 +5,7 @@ import statistics
 import sys
 
 # The fifth that the last one is compared with, and the growth that is allowed. The first Events expire after 70 minutes.
-LIMITS = {"memory": (3, 128), "disk": (3, 512)}  # KiB
+LIMITS = {"memory": (3, 128), "disk": (3, 400)}  # KiB
 COUNT_LIMIT = (1, 2)
 
 series = collections.defaultdict(list)
