@@ -26,11 +26,21 @@ FLAGS = ["-std=c++20", "-Wall", "-Wextra", "-Wpedantic", "-Wconversion", "-fno-e
 # Apart from the advice on padding, these are for platforms and libraries that Coracle does not use. They take a quarter of the time.
 UNUSED_CHECKERS = ["optin.performance.Padding", "osx.*", "optin.osx.*", "optin.mpi.*", "fuchsia.*", "webkit.*", "nullability.*",
                    "apiModeling.llvm.*", "apiModeling.google.*"]
-# False reports of the analyzer's NewDelete checks, as patterns of the analyzed file and of the file that the report names.
-FALSE_MEMORY_REPORTS = [
-    ("*", "src/api/object.*"),  # It does not model reference counts, and destroys the value of a std::optional twice.
-    ("src/apiserver/local_client.cc", "src/base/list.h"),  # A list member unlinks itself when it is deleted.
-    ("src/controllers/summary.cc", "src/controllers/summary.cc"),  # It loses track of a unique_ptr in an aggregate.
+# False reports of the analyzer: the start of the check's name, and patterns of the analyzed file and of the file that the report names.
+FALSE_REPORTS = [
+    # It does not model reference counts, and destroys the value of a std::optional twice.
+    ("cplusplus.NewDelete", "*", "src/api/object.*"),
+    # A list member unlinks itself when it is deleted.
+    ("cplusplus.NewDelete", "src/apiserver/local_client.cc", "src/base/list.h"),
+    ("cplusplus.NewDelete", "src/apiserver/server.cc", "src/base/list.h"),
+    # It loses track of a unique_ptr in an aggregate, such as the union of TRY.
+    ("cplusplus.NewDelete", "src/controllers/summary.cc", "src/controllers/summary.cc"),
+    ("cplusplus.NewDeleteLeaks", "src/apiserver/extension/outbound.cc", "src/apiserver/extension/outbound.cc"),
+    ("cplusplus.NewDeleteLeaks", "src/cli/volume/volume_api.cc", "src/cli/volume/volume_api.cc"),
+    ("cplusplus.NewDeleteLeaks", "port/sim/disk.cc", "port/sim/disk.cc"),
+    # When TRY returns from an initializer, it destroys the variable that was never constructed.
+    ("core.UndefinedBinaryOperatorResult", "*", "src/api/object.h"),
+    ("core.UndefinedBinaryOperatorResult", "*", "src/base/result.h"),
 ]
 
 
@@ -67,14 +77,14 @@ def precompile_library_headers(flags: list[str]) -> str:
 
 
 def is_false_report(path: str, line: str) -> bool:
-    return "[clang-analyzer-cplusplus.NewDelete" in line and any(
-        fnmatch(path, analyzed) and fnmatch(os.path.relpath(line.split(":")[0]), named) for analyzed, named in FALSE_MEMORY_REPORTS)
+    return any(f"[clang-analyzer-{check}" in line and fnmatch(path, analyzed) and fnmatch(os.path.relpath(line.split(":")[0]), named)
+               for check, analyzed, named in FALSE_REPORTS)
 
 
 def analyze(path, flags):
     stamp = os.path.join(FOLDER, path.replace("/", "_"))
     key = key_of(path)
-    filtered_key = key + repr(FALSE_MEMORY_REPORTS)  # for a file that passes only because of that list
+    filtered_key = key + repr(FALSE_REPORTS)  # for a file that passes only because of that list
     if os.path.exists(stamp) and open(stamp).read() in (key, filtered_key):
         return ""
     checks = ",".join(["-*", "clang-analyzer-*"] + [f"-clang-analyzer-{name}" for name in UNUSED_CHECKERS])

@@ -81,23 +81,23 @@ template <class T = Nothing>
 class [[nodiscard]] Result {
  public:
   Result() requires std::is_same_v<T, Nothing> : value_() {}
-  Result(T value) : value_(std::move(value)) {}                   // NOLINT: implicit by design
-  Result(BoxedError boxed) : error_(boxed.error) {}               // NOLINT: implicit by design
-  Result(Error&& error) : error_(box_error(std::move(error))) {}  // NOLINT: implicit by design
-  Result(const Error& error) : error_(box_error(error)) {}        // NOLINT: implicit by design
+  Result(T value) : value_(std::move(value)) {}                // NOLINT: implicit by design
+  Result(BoxedError boxed) : error_(not_null(boxed.error)) {}  // NOLINT: implicit by design
+  Result(Error&& error) : Result(BoxedError{box_error(std::move(error))}) {}  // NOLINT: likewise
+  Result(const Error& error) : Result(BoxedError{box_error(error)}) {}        // NOLINT: likewise
 
   // A Result that was moved from still says whether it has failed.
   Result(Result&& other) noexcept {
     if (other)
       std::construct_at(&value_, std::move(other.value_));
     else
-      error_ = box_error(std::move(*other.error_));
+      error_ = not_null(box_error(std::move(*other.error_)));
   }
   Result(const Result& other) requires std::is_copy_constructible_v<T> {
     if (other)
       std::construct_at(&value_, other.value_);
     else
-      error_ = box_error(*other.error_);
+      error_ = not_null(box_error(*other.error_));
   }
   Result& operator=(Result other) noexcept {
     std::destroy_at(this);
@@ -151,6 +151,12 @@ class [[nodiscard]] Result {
  private:
   template <class>
   friend union TriedResult;
+
+  // Compilers and analyzers would otherwise see a path on which a failed Result has a value.
+  static Error* not_null(Error* error) {
+    if (error == nullptr) __builtin_unreachable();
+    return error;
+  }
 
   Error* error_ = nullptr;
   union {

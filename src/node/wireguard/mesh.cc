@@ -165,9 +165,10 @@ void Mesh::check() {
 // An IPv6 connection cannot go below 1,280 bytes once it is open, so it starts small on a path that
 // is not measured yet. A relay applies the MTU of the second hop.
 uint16_t Mesh::route_mtu(const PeerPath& to, bool is_ip6) const {
-  const PeerPath& hop = to.relay() == kDirect ? to : *path(to.relay());
-  if (hop.mtu() != 0) return std::min(hop.mtu(), context_.mtu);
-  const bool is_near = hop.node().is_beside && !hop.node().is_behind_nat;
+  const PeerPath* hop = to.relay() == kDirect ? &to : path(to.relay());
+  ASSERT(hop != nullptr);  // configure() moves all paths off a relay that has left
+  if (hop->mtu() != 0) return std::min(hop->mtu(), context_.mtu);
+  const bool is_near = hop->node().is_beside && !hop->node().is_behind_nat;
   return is_ip6 && !is_near ? std::min(kCautiousMtu, context_.mtu) : context_.mtu;
 }
 
