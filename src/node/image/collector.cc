@@ -31,9 +31,10 @@ void Collector::on_image_task_done(ImageTask& task) {
   if (*task.result() && usage_is_above(thresholds_.low_percent)) remove_oldest();
 }
 
-bool Collector::free_all() {
+bool Collector::free_all(const std::set<std::string>& kept_ids) {
   const bool discarded = images_.discard_unfinished(kAbandonedAfter);
-  const std::vector<std::string> ids = unused({});
+  std::vector<std::string> ids = unused({});
+  std::erase_if(ids, [&](const std::string& id) { return kept_ids.contains(id); });
   if (!ids.empty()) remove(ids, nullptr);
   return discarded || !ids.empty();
 }

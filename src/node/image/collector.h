@@ -38,7 +38,7 @@ class Collector final : ImageTaskListener {
 
   void check();  // called periodically
   // Removes all unused pulled images, for a node that is short of space. False: there is nothing.
-  bool free_all();
+  bool free_all(const std::set<std::string>& kept_ids = {});
   // The same on request; it also discards every download that is not running.
   void prune(ImageTask& task);
 

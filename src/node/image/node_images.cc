@@ -125,6 +125,14 @@ void NodeImages::remove(const std::string& name, ImageTask& task) {
   store_.remove({name}, tasks);
 }
 
+bool NodeImages::free_space(std::string_view kept_repository) {
+  std::set<std::string> kept;
+  for (const Image& image : store_.all()) {
+    if (is_of_repository(image, kept_repository)) kept.insert(image.id);
+  }
+  return collector_.free_all(kept);
+}
+
 bool NodeImages::knows_repository(const api::ImageReference& reference) const {
   if (store_.runtime() != nullptr) return false;  // its layers are not in this store
   const std::string repository = reference.repository();

@@ -67,7 +67,7 @@ class NodeImages final : PullerHost, ImportHost {
 
  private:
   void load(LoadRequest request, ImageTask& task, std::string import_mark);
-  void on_out_of_space() override { collector_.free_all(); }
+  bool free_space(std::string_view kept_repository) override;
   std::vector<std::string>& import_marks() override { return store_.imports(); }
   void import_archive(const std::string& path, const std::string& mark, ImageTask& task) override {
     load({path}, task, mark);

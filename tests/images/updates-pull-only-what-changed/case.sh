@@ -25,6 +25,8 @@ run_version() {
 metric() { ks 1 get --raw "/api/v1/nodes/h$1/proxy/metrics" | sed -n "s/^coracle_image_pull_$2_total //p"; }
 requests() { grep -c "$1/library/meter/blobs/.* bytes=" "$WORK/requests.log"; }
 
+for name in saved_bytes fallbacks; do [ -n "$(metric 3 $name)" ] || fail "no counter of $name before a partial pull"; done
+
 echo "chunks come from the node or from its site, and the result is shared"
 costs 6900 9000 run_version 1 4
 costs 100 600 run_version 2 4

@@ -142,7 +142,7 @@ class Puller::LayerJob final : public port::Job {
     if (!sources_.names.empty())
       puller_.images_.end_pull(sources_id(), Images::Leftovers::kDiscard);
     if (result_ && partial_.saved_bytes > 0) partial_saved_bytes.add({}, partial_.saved_bytes);
-    if (partial_.has_fallen_back) partial_fallbacks.add();
+    if (partial_.has_fallen_back && !pull_->fetch->has_run_out_of_space()) partial_fallbacks.add();
     puller_.fetched(*pull_, std::move(result_));
   }
 
@@ -206,7 +206,11 @@ Puller::Puller(const ImagePorts& ports, Images& images, PullerHost& host)
     : ports_(ports),
       images_(images),
       host_(host),
-      timer_(ports.clock.timer(*this)) {}
+      timer_(ports.clock.timer(*this)) {
+  // Prometheus sees no increase in a counter's first sample.
+  partial_saved_bytes.add({}, 0);
+  partial_fallbacks.add({}, 0);
+}
 
 Puller::~Puller() {
   for (const std::shared_ptr<Pull>& pull : pulls_) {
@@ -445,13 +449,19 @@ void Puller::fetched(Pull& pull, Result<std::string> layer) {
   pull.phase = Pull::Phase::kBetweenLayers;
   ++fetches_;
   if (layer) return pull.layers.push_back(std::move(*layer));
-  const Error error =
+  Error error =
       std::move(layer).error().with("layer " + pull.image.blobs[pull.layers.size()].digest);
   if (error.code != Code::kTooLarge) return fail_pull(pull, error, Images::Leftovers::kKeep);
   const bool lacks_space = pull.fetch->has_run_out_of_space();
-  refusals_[pull.image.id] = {error, lacks_space ? pull.available_at_start : UINT64_MAX / 2,
-                              ports_.clock.now() + kRefusalLifetime};
-  if (lacks_space) host_.on_out_of_space();
+  // Earlier versions supply chunks, so they are removed only if the next attempt fails, too.
+  bool has_freed = lacks_space && pull.image.may_pull_in_part(pull.layers.size()) &&
+                   host_.free_space(pull.request.reference.repository());
+  if (!has_freed) {
+    refusals_[pull.image.id] = {error, lacks_space ? pull.available_at_start : UINT64_MAX / 2,
+                                ports_.clock.now() + kRefusalLifetime};
+    has_freed = lacks_space && host_.free_space({});
+  }
+  if (has_freed) error.message += "; unused images have now been removed, so try again";
   fail_pull(pull, error, Images::Leftovers::kDiscard);
 }
 

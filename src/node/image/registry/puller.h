@@ -20,7 +20,8 @@ class PeerDirectory;
 class PullerHost {
  public:
   virtual FetchSettings fetch_settings() const = 0;
-  virtual void on_out_of_space() = 0;
+  // Removes unused images, except those of the repository, if one is named. False: there are none.
+  virtual bool free_space(std::string_view kept_repository) = 0;
 
  protected:
   ~PullerHost() = default;

@@ -176,6 +176,23 @@ TEST_F(PartialPullTest, OtherRepositoriesGetOnlyOpenImagesOfTheirRegistry) {
   EXPECT_GT(update("example.com/library/app:2"), kWholeBytes);
 }
 
+TEST_F(PartialPullTest, OnAFullDiskOtherRepositoriesAreRemovedFirst) {
+  registry_.put("library/other", "1", TestImage({tar_entry("f", std::string(8 << 20, 'x'))}));
+  pull("app:1");
+  pull("other:1");
+  const auto fill_disk = [&] {
+    machine_.disk().faults().capacity = machine_.disk().platter().bytes_used() + 5000;
+  };
+  fill_disk();
+  EXPECT_CONTAINS(pull("app:2"), "unused images have now been removed");
+  EXPECT_EQ(find("other:1"), nullptr);
+  EXPECT_LT(update(), kWholeBytes / 2);
+
+  fill_disk();
+  EXPECT_CONTAINS(pull("app:2"), "no space left on the disk");
+  EXPECT_EQ(find("app:1"), nullptr);
+}
+
 TEST_F(PartialPullTest, ResumesAfterAnOutageAndAPowerCut) {
   pull("app:1");
   const uint64_t needed = update();
