@@ -99,6 +99,7 @@ void PodReporter::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   context_.schedule();
   if (answer) {
     call_backoff_.reset();
+    logged_failure_.reset();
     if (is_status) {
       done_patch_ = sent_patch_;
       done_version_ = *answer ? (*answer)->version() : 0;
@@ -122,7 +123,7 @@ void PodReporter::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   if (code == Code::kConflict && is_status)
     call_backoff_.reset();  // the change that beat us comes by the feed
   call_not_before_ = context_.now() + call_backoff_.next();
-  if (code == Code::kConflict) return;
+  if (code == Code::kConflict || std::exchange(logged_failure_, code) == code) return;
   log_api_error("node: API request for a pod failed", answer.error(),
                 {kv("pod", record_.ns + "/" + record_.name)});
 }

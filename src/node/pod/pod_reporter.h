@@ -36,7 +36,8 @@ class PodReporter final : api::Caller {
   bool delete_pending_ = false;
   bool delete_done_ = false;  // Finalizers may keep the object all the same.
   Mono status_paused_until_;
-  Mono call_not_before_;  // after a refused call
+  Mono call_not_before_;                // after a refused call
+  std::optional<Code> logged_failure_;  // since the last call that succeeded
   Backoff call_backoff_{milliseconds(100), seconds(30)};
   std::string sent_patch_;  // the last one
   std::string done_patch_;  // the last one that was accepted, and the version that it made

@@ -92,6 +92,7 @@ class FakeCluster final : public api::Client, api::State, port::TurnEnd {
   uint64_t version() const override { return version_; }
 
   bool is_unreachable = false;  // calls wait
+  bool is_unavailable = false;  // calls fail
   size_t statuses_written = 0;
   mutable size_t objects_read = 0;
   std::vector<std::string> events;  // "Reason: message"
@@ -133,6 +134,7 @@ class FakeCluster final : public api::Client, api::State, port::TurnEnd {
     }
   }
   Result<api::ObjectRef> run(const api::Call& call) {
+    if (is_unavailable) return fail(Code::kUnavailable, "no quorum");
     json::Tree body_tree;
     const Result<json::Node> body =
         call.body.empty() ? Result<json::Node>(json::Node()) : body_tree.parse(call.body);

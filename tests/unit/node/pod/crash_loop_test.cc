@@ -2,6 +2,7 @@
 // What a crash loop writes to the data disk, and what a power cut leaves of Pods. The test does the
 // shim's part: it writes the logs and says whether a layer is unchanged.
 #include "base/bytes.h"
+#include "base/log.h"
 #include "tests/unit/node/agent_fixture.h"
 
 namespace coracle::node {
@@ -206,6 +207,19 @@ TEST_F(CrashLoopTest, RestartsAreCountedWithoutTheRecord) {
     EXPECT_TRUE(container_state()["running"]);
     EXPECT_EQ(restarts(), cuts);
   }
+}
+
+TEST_F(CrashLoopTest, AnOutageIsLoggedOnceForAPod) {
+  static int lines;
+  lines = 0;
+  set_log_level(Level::kInfo);
+  set_log_sink([](Level, std::string_view line) {
+    if (line.starts_with("node: API request for a pod failed")) ++lines;
+  });
+  cluster_.is_unavailable = true;
+  run_pod("Always");
+  run(minutes(5));
+  EXPECT_EQ(lines, 1);
 }
 
 TEST_F(CrashLoopTest, ARunThatNoServerHeardOfIsSynced) {
