@@ -187,8 +187,12 @@ void ContainerTracker::on_sandbox_lost() {
   const auto tree = context_.tree();
   const std::vector<ContainerSpec> specs = containers_of(tree->root);
   for (size_t i = 0; i < record_.containers.size(); ++i) {
+    if (record_.containers[i].alive()) lose_container(i);
+  }
+  if (has_finished(tree->root, record_)) return;
+  for (size_t i = 0; i < record_.containers.size(); ++i) {
     ContainerState& state = record_.containers[i];
-    if (state.alive()) lose_container(i);
+    if (record_.phase <= Phase::kRunning) state.start_probed = false;
     const bool again = record_.phase == Phase::kRunning && i < specs.size() && specs[i].init;
     if (again && state.run == RunState::kTerminated) {
       state.run = RunState::kWaiting;

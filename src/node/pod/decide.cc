@@ -72,7 +72,6 @@ class Decider {
     return record_.failed || record_.gone || is_deleting(pod_) || api::has_ended(pod_);
   }
   bool past_deadline();
-  bool all_over() const;
   bool init_phase();
   void start_ephemeral();
   void keep_sidecars(size_t before);
@@ -107,7 +106,7 @@ void Decider::fresh() {
     return;
   }
   if (past_deadline()) return;
-  if (all_over()) return move(Phase::kEnded);
+  if (has_finished(pod_, record_)) return move(Phase::kEnded);
   if (now_ < record_.retry_at) return wake(record_.retry_at);
   act(ActionType::kCreateSandbox);
 }
@@ -194,18 +193,6 @@ bool Decider::past_deadline() {
   decision_.actions.push_back({ActionType::kFail, 0, Phase::kNew, "DeadlineExceeded",
                                "Pod was active on the node longer than the specified deadline"});
   return true;
-}
-
-// Nothing to run in a new sandbox: the one that was lost took the last container with it.
-bool Decider::all_over() const {
-  bool any = false;
-  for (size_t i = 0; i < specs_.size(); ++i) {
-    if (specs_[i].init || specs_[i].ephemeral) continue;
-    const ContainerState& at = state(i);
-    if (!at.ended || will_restart(pod_, i, at)) return false;
-    any = true;
-  }
-  return any;
 }
 
 // True when the main containers may run.
@@ -341,6 +328,20 @@ bool will_restart(json::Node pod, size_t container, const ContainerState& state)
       return false;
   }
   return false;
+}
+
+bool has_finished(json::Node pod, const PodRecord& record) {
+  const std::vector<ContainerSpec> specs = containers_of(pod);
+  for (size_t i = 0; i < specs.size(); ++i) {
+    if (specs[i].ephemeral) continue;
+    const ContainerState& at = record.containers[i];
+    const bool is_final = at.ended && !will_restart(pod, i, at);
+    if (!specs[i].init && !is_final) return false;
+    if (specs[i].init && is_final && at.ended->exit_code != 0 &&
+        restart_policy(pod) == RestartPolicy::kNever)
+      return true;
+  }
+  return !specs.empty();
 }
 
 bool is_initialized(json::Node pod, const PodRecord& record) {

@@ -53,6 +53,9 @@ Decision decide(json::Node pod, const PodRecord& record, Mono now);
 Mono stop_deadline(json::Node pod, const PodRecord& record, size_t container, Mono told);
 // Whether a terminated container will be started again under the pod's rules.
 bool will_restart(json::Node pod, size_t container, const ContainerState& state);
+// A new sandbox would have nothing to run: all containers have ended for good, or an init container
+// of a Pod that never restarts has failed.
+bool has_finished(json::Node pod, const PodRecord& record);
 // All init containers did their part (sidecars: started).
 bool is_initialized(json::Node pod, const PodRecord& record);
 

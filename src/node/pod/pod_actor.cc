@@ -499,8 +499,6 @@ void PodActor::on_sandbox_lost(const SandboxLoss& loss) {
     const bool was_running = record_.phase == Phase::kRunning;
     sandbox_.release_cgroup_later();
     move(Phase::kNew);
-    for (ContainerState& state : record_.containers)
-      state.start_probed = false;
     if (record_.shutdown_by) return;
     const std::string pod = record_.ns + "/" + record_.name;
     if (was_adopting)

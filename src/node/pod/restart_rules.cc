@@ -1,11 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/pod/restart_rules.h"
 
+#include "node/pod/decide.h"
+
 namespace coracle::node {
 namespace {
 
 bool restarts_all(json::Node rule) {
   return rule["action"].string() == "RestartAllContainers";
+}
+
+void recall_run(ContainerState& state, json::Node reported, Wall now) {
+  const json::Node ended = reported["terminated"];
+  const json::Node run = ended ? ended : reported["running"];
+  if (!run) return;
+  state.run = RunState::kTerminated;
+  state.pid = 0;
+  state.interrupted = true;
+  Termination& end = state.ended.emplace();
+  end.exit_code = ended ? static_cast<int>(ended["exitCode"].integer()) : kUnknownExit;
+  end.reason = ended ? ended["reason"].string() : kUnknownReason;
+  end.message = ended ? ended["message"].string() : kUnknownMessage;
+  end.started = parse_rfc3339(run["startedAt"].string()).value_or(now);
+  end.finished = parse_rfc3339(run["finishedAt"].string()).value_or(now);
 }
 
 }  // namespace
@@ -54,23 +71,21 @@ void reset_containers(PodRecord& record, json::Node pod, Mono now) {
 }
 
 void recall_runs(PodRecord& record, json::Node pod, Wall now) {
-  for (const ContainerSpec& spec : containers_of(pod)) {
+  const bool never_restarts = restart_policy(pod) == RestartPolicy::kNever;
+  const std::vector<ContainerSpec> specs = containers_of(pod);
+  for (const ContainerSpec& spec : specs) {
     ContainerState& state = *record.find(spec.name());
-    if (state.run != RunState::kWaiting || state.ended || state.before) continue;
-    for (const json::Node known : pod["status"]["containerStatuses"]) {
-      const json::Node ended = known["state"]["terminated"];
-      const json::Node run = ended ? ended : known["state"]["running"];
-      if (known["name"].string() != state.name || !run) continue;
-      state.run = RunState::kTerminated;
-      state.interrupted = true;
-      Termination& end = state.ended.emplace();
-      end.exit_code = ended ? static_cast<int>(ended["exitCode"].integer()) : kUnknownExit;
-      end.reason = ended ? ended["reason"].string() : kUnknownReason;
-      end.message = ended ? ended["message"].string() : kUnknownMessage;
-      end.started = parse_rfc3339(run["startedAt"].string()).value_or(now);
-      end.finished = parse_rfc3339(run["finishedAt"].string()).value_or(now);
+    if (state.ended || state.before || spec.sidecar || (spec.init && !never_restarts)) continue;
+    const std::string_view list = spec.init ? "initContainerStatuses" : "containerStatuses";
+    for (const json::Node known : pod["status"][list]) {
+      if (known["name"].string() != state.name) continue;
+      if (state.run == RunState::kWaiting || (spec.init && known["state"]["terminated"]))
+        recall_run(state, known["state"], now);
     }
   }
+  if (record.phase >= Phase::kRunning || has_finished(pod, record)) return;
+  for (size_t i = 0; i < specs.size() && specs[i].init; ++i)  // They run in each new sandbox.
+    record.containers[i].run = RunState::kWaiting;
 }
 
 }  // namespace coracle::node

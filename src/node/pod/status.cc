@@ -142,7 +142,10 @@ void put_termination(json::Node into,
   at.set("exitCode", end.exit_code);
   at.set("reason", end.reason);
   if (!end.message.empty()) at.set("message", end.message);
-  at.set("startedAt", rfc3339(end.started));
+  if (end.started.ns == 0 && end.reason == kUnknownReason)
+    at.set_null("startedAt");
+  else
+    at.set("startedAt", rfc3339(end.started));
   at.set("finishedAt", rfc3339(end.finished));
   at.set("containerID", container_url(record, state, end));
 }

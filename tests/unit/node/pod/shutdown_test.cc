@@ -177,6 +177,69 @@ TEST_F(ShutdownTest, RebootsAddNoBackOff) {
   EXPECT_TRUE(container_state()["running"]) << "the first failure is restarted at once";
 }
 
+constexpr std::string_view kNeverWithInit =
+    "restartPolicy: Never, initContainers: [{name: side, image: busybox, restartPolicy: Always},"
+    " {name: init, image: busybox}],";
+
+TEST_F(ShutdownTest, APowerCutInAnInitContainerFailsAPodThatNeverRestarts) {
+  add_pod("web", kNeverWithInit);
+  boot();
+  run(seconds(5));
+  EXPECT_TRUE(sandboxes_.shims.empty());
+  EXPECT_EQ(status()["phase"].string(), "Failed");
+}
+
+TEST_F(ShutdownTest, AnInterruptedInitContainerDoesNotRunAgainWithoutItsRecord) {
+  add_pod("web", kNeverWithInit);
+  run(seconds(5));
+  stop_agent();
+  ASSERT_TRUE(machine_.disk().remove_tree("/data/pods/web"));
+  boot();
+  run(seconds(5));
+  EXPECT_TRUE(sandboxes_.shims.empty());
+  EXPECT_EQ(status()["phase"].string(), "Failed");
+}
+
+TEST_F(ShutdownTest, APodThatAPowerCutFailsStaysInitialized) {
+  add_pod("web", kNeverWithInit);
+  exit_container("init-0", 0);
+  boot();
+  run(seconds(5));
+  EXPECT_EQ(status()["phase"].string(), "Failed");
+  EXPECT_TRUE(api::is_condition_true(status(), "Initialized"));
+  for (const json::Node each : status()["initContainerStatuses"])
+    EXPECT_TRUE(each["state"]["terminated"]) << each["name"].string();
+}
+
+TEST_F(ShutdownTest, AnOutdatedRecordDoesNotFailACompletedInitContainer) {
+  add_pod("web", kNeverWithInit);
+  const std::string path = "/data/pods/web/record.json";
+  const std::string record = *machine_.disk().read_file(path, SIZE_MAX);
+  exit_container("init-0", 0);
+  run(seconds(5));
+  stop_agent();
+  ASSERT_TRUE(machine_.disk().write_file(path, record, 0600));
+  boot();
+  run(seconds(5));
+  EXPECT_EQ(status()["phase"].string(), "Failed");
+  EXPECT_TRUE(api::is_condition_true(status(), "Initialized"));
+}
+
+TEST_F(ShutdownTest, ALostContainerWhoseStartIsUnknownReportsNone) {
+  add_pod("web");
+  stop_agent();
+  const std::string path = "/data/pods/web/record.json";
+  PodRecord record = *parse_record(*machine_.disk().read_file(path, SIZE_MAX));
+  record.containers[0].run = RunState::kStarting;
+  record.containers[0].started = {};
+  ASSERT_TRUE(machine_.disk().write_file(path, record_text(record), 0600));
+  boot();
+  run(seconds(5));
+  const json::Node last = status()["containerStatuses"].first()["lastState"]["terminated"];
+  EXPECT_EQ(last["reason"].string(), "ContainerStatusUnknown");
+  EXPECT_EQ(last["startedAt"].string(), "");
+}
+
 TEST_F(ShutdownTest, ARebootEndsACrashLoop) {
   add_pod("web");
   exit_container("web-0", 1);
