@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/kinds/pod/pod_columns.h"
 #include "api/network/vip_annotations.h"
 #include "base/bytes.h"
 #include "cli/api_session.h"
@@ -58,13 +59,10 @@ void summarize_node(json::Node node, json::Node out) {
 void summarize_pod(json::Node pod, json::Node out) {
   const json::Node status = pod["status"];
   json::Node reason = status["reason"];
-  int64_t ready = 0;
-  int64_t restarts = 0;
+  const api::ContainerCounts counts = api::count_containers(pod);
   for (const std::string_view list : {"initContainerStatuses", "containerStatuses"}) {
     for (const json::Node container : status[list]) {
       if (!reason) reason = container["state"]["waiting"]["reason"];
-      if (list == "containerStatuses" && container["ready"].boolean()) ++ready;
-      restarts += container["restartCount"].integer();
     }
   }
   out.set("namespace", pod["metadata"]["namespace"]);
@@ -73,9 +71,9 @@ void summarize_pod(json::Node pod, json::Node out) {
   set_string_or_null(out, "reason", reason);
   out.set("ready", is_ready(pod));
   out.set("terminating", pod["metadata"]["deletionTimestamp"].is_string());
-  out.set("containers", static_cast<int64_t>(pod["spec"]["containers"].size()));
-  out.set("readyContainers", ready);
-  out.set("restarts", restarts);
+  out.set("containers", counts.total);
+  out.set("readyContainers", counts.ready);
+  out.set("restarts", counts.restarts);
   set_string_or_null(out, "node", pod["spec"]["nodeName"]);
   set_string_or_null(out, "created", pod["metadata"]["creationTimestamp"]);
 }

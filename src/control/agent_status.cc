@@ -35,8 +35,13 @@ void copy_for_status(json::Node from, json::Node to) {
     to.object("metadata").set(name, from["metadata"][name]);
   for (const char* name : {"nodeName", "unschedulable"})
     to.object("spec").set(name, from["spec"][name]);
-  for (const json::Node container : from["spec"]["containers"])
-    to.object("spec").array("containers").append_object().set("name", container["name"]);
+  for (const char* list : {"initContainers", "containers"}) {
+    for (const json::Node container : from["spec"][list]) {
+      const json::Node copy = to.object("spec").array(list).append_object();
+      for (const char* name : {"name", "restartPolicy"})
+        copy.set(name, container[name]);
+    }
+  }
   to.set("status", from["status"]);
 }
 

@@ -6,7 +6,8 @@ export CORACLE_DATA_DIR=$WORK/data CORACLE_RUN_DIR=$WORK/run CORACLE_KUBECONFIG=
 # More Pods than one page of the list holds. No node matches them.
 for n in $(seq 60); do
   echo "{\"apiVersion\": \"v1\", \"kind\": \"Pod\", \"metadata\": {\"name\": \"waits-$n\"},
-    \"spec\": {\"schedulerName\": \"none\", \"containers\": [{\"name\": \"c\", \"image\": \"none\"}]}}"
+    \"spec\": {\"schedulerName\": \"none\", \"containers\": [{\"name\": \"c\", \"image\": \"none\"}],
+      \"initContainers\": [{\"name\": \"sidecar\", \"image\": \"none\", \"restartPolicy\": \"Always\"}]}}"
 done | kn create -f - > /dev/null
 python3 listings.py "$CORACLE" "$WORK" "$NS"
 

@@ -51,7 +51,7 @@ def members_and_status():
     has(only(status["nodes"], "name", "node-1"), ready=True, unschedulable=False, roles=list, version=str)
     pods = [pod for pod in status["pods"] if pod["namespace"] == NAMESPACE]
     assert sorted(pod["name"] for pod in pods) == sorted(f"waits-{n}" for n in range(1, 61)), pods
-    has(pods[0], phase="Pending", ready=False, containers=1, readyContainers=0, restarts=0, node=None)
+    has(pods[0], phase="Pending", ready=False, containers=2, readyContainers=0, restarts=0, node=None)
     assert hours_until(pods[0]["created"]) == 0
     has(document("status", "--run-dir", f"{WORK}/nowhere"), server=None, members=None, nodes=list)
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What `kubectl get pods` shows (kubernetes pkg/printers/internalversion, printPod).
+#include "api/kinds/pod/pod_columns.h"
+
 #include "api/conditions.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/pod/pod.h"
@@ -200,6 +202,12 @@ std::string pod_ips_text(json::Node pod) {
   for (json::Node ip : pod["status"]["podIPs"])
     add_listed(text, ip["ip"].string());
   return text;
+}
+
+ContainerCounts count_containers(json::Node pod) {
+  const Summary summary = sum_up(pod);
+  return {static_cast<int64_t>(summary.ready), static_cast<int64_t>(summary.total),
+          summary.restarts};
 }
 
 }  // namespace coracle::api
