@@ -172,6 +172,23 @@ void boot_alone(Cluster& cluster) {
             std::to_string(before.size()), " that it ran before"}));
 }
 
+// Before a server has recorded that the deletion is committed, so that its store has the Pod again.
+void power_cut_after_a_deletion(Cluster& cluster) {
+  cluster.heal();
+  if (!cluster.findings.none()) return;
+  const size_t index = pick_device(cluster);
+  Device& device = *cluster.devices()[index];
+  cluster.create(cluster.leader(), std::string(kPods), pod_on(device));
+  cluster.run_for(seconds(3));
+  delete_pod_on(cluster, index % kServers, device);
+  cluster.run_for(cluster.up_to(milliseconds(20)));
+  isolate(cluster, index);
+  cluster.run_for(cluster.up_to(seconds(3)));
+  device.cut_power();
+  cluster.start(device);
+  cluster.run_for(seconds(10));
+}
+
 void long_loss_of_one_server(Cluster& cluster) {
   cluster.heal();
   if (!cluster.expect("the agent is ready", seconds(40),
@@ -196,12 +213,19 @@ struct Fault {
   void (*inject)(Cluster&);
 };
 constexpr Fault kFaults[] = {
-    {"crash", 8, crash},           {"blackout", 2, blackout},
-    {"partition", 4, partition},   {"lossy network", 2, lossy_network},
-    {"slow disk", 5, slow_disk},   {"slow disks and an election", 2, slow_disks_and_an_election},
-    {"hung disk", 2, hung_disk},   {"wrong clock", 3, wrong_clock},
-    {"snapshot", 5, snapshot},     {"dead server", 2, dead_server_leaves_the_api_service},
-    {"boot alone", 3, boot_alone}, {"long loss of one server", 1, long_loss_of_one_server},
+    {"crash", 8, crash},
+    {"blackout", 2, blackout},
+    {"partition", 4, partition},
+    {"lossy network", 2, lossy_network},
+    {"slow disk", 5, slow_disk},
+    {"slow disks and an election", 2, slow_disks_and_an_election},
+    {"hung disk", 2, hung_disk},
+    {"wrong clock", 3, wrong_clock},
+    {"snapshot", 5, snapshot},
+    {"dead server", 2, dead_server_leaves_the_api_service},
+    {"boot alone", 3, boot_alone},
+    {"long loss of one server", 1, long_loss_of_one_server},
+    {"power cut after a deletion", 3, power_cut_after_a_deletion},
 };
 
 }  // namespace
