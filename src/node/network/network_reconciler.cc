@@ -131,8 +131,9 @@ Result<> NetworkReconciler::repair(NetworkStatus& status) {
   for (const Cidr& part : ranges_of(options_.node_cidr)) {
     const std::optional<Overlap> overlap = find_overlap(before, options_.bridge, part);
     if (!overlap || !overlap->cuts_host_off) continue;
-    status.failure = join({"this node's Pod range ", part.text(), " overlaps ", overlap->text,
-                           "; renumber that network, or use another cluster-cidr"});
+    status.failure =
+        join({"this node's Pod range ", part.text(), " overlaps ", overlap->text,
+              "; renumber that network, or keep it out of cluster-cidr and coracle.io/pod-cidrs"});
     return withdraw(before);
   }
   TRY(repair_bridge(before).with("cannot set up the bridge"));
