@@ -18,6 +18,7 @@ IMAGE_FILES=$PWD/files "$TOP/tools/demo_image.sh" postgres.tar coracle.local/pos
 
 # SeaweedFS runs on this machine, in a mount namespace of its own.
 address() { echo 172.30.0.1; }
+url_host() { address; }
 host() { unshare -m "${@:2}"; }
 mkdir -p "$WORK/h9/data"
 . "$TOP/tests/cluster/s3.sh"
