@@ -57,7 +57,8 @@ def check(phase):
 def check_stop(device):
     """`coracle stop` leaves no link, rule or cgroup, and nothing that keeps the card in use."""
     stopped = device.coracle("stop")
-    left = device.run(f"ip -o link | grep -v 'lo:\\|eth0'; nft list tables; umount {DATA} 2>&1").out.splitlines()
+    holders = f"find /proc/[0-9]*/cwd /proc/[0-9]*/fd -lname '{DATA}*' -printf '%p %l\\n'; grep {DATA}/ /proc/mounts; ps -e"
+    left = device.run(f"ip -o link | grep -v 'lo:\\|eth0'; nft list tables; umount {DATA} 2>&1 || ({holders})").out.splitlines()
     left += [folder for folder in device.cgroups() if not folder.endswith(device.cgroup)]
     if not stopped or left:
-        violation(f"{device.name} after coracle stop: {stopped}, left: {left[:5]}")
+        violation(f"{device.name} after coracle stop: {stopped}, left: {left[:20]}")
