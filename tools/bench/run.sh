@@ -24,7 +24,7 @@ idle_percent() {  # over three seconds
 
 if [ -z "${CORACLE_INSIDE:-}" ]; then
   [ -n "${BENCH_NO_BUILD:-}" ] || ninja -C "$BUILD_DIR" coracle_bench coracle_sched_bench coracle_herd > /dev/null
-  "$TOP/tools/image_tools.sh" peers cni
+  "$TOP/tools/image_tools.sh" peers cni podman
   if [[ $# = 1 || $* == *" list"* ]]; then
     GO_CLIENT=$("$TOP/tests/client-go/build.sh" optimized)
     export GO_CLIENT
