@@ -12,6 +12,8 @@ namespace coracle::node {
 
 namespace {
 
+constexpr size_t kQuotedBytesMax = 1024;  // No Event has room for more.
+
 uint16_t port_number(json::Node port, json::Node container) {
   if (port.is_integer()) return static_cast<uint16_t>(port.integer());
   for (const json::Node known : container["ports"]) {
@@ -36,7 +38,6 @@ void read_http(json::Node http, Deed& deed) {
   deed.path = probe_target(http["path"].string());
   const std::string authority =
       host_and_port(deed.endpoint.host, std::to_string(deed.endpoint.port));
-  constexpr size_t kQuotedBytesMax = 1024;  // No Event has room for more.
   deed.url =
       join({is_secure ? "https://" : "http://", authority, deed.path.substr(0, kQuotedBytesMax)});
   const std::pair<std::string_view, std::string_view> defaults[] = {
@@ -69,7 +70,9 @@ Deed read_deed(json::Node action, json::Node container, std::string_view ip) {
   const json::Node http = action["httpGet"];
   const json::Node grpc = action["grpc"];
   const json::Node way = http ? http : grpc ? grpc : action["tcpSocket"];
-  deed.endpoint = {std::string(way["host"].string(ip)), port_number(way["port"], container)};
+  // Neither a longer name nor this much of it can be resolved, and each attempt copies it.
+  const std::string_view host = way["host"].string(ip).substr(0, kQuotedBytesMax);
+  deed.endpoint = {std::string(host), port_number(way["port"], container)};
   if (http) read_http(http, deed);
   if (grpc) deed.way = Way::kGrpc;
   if (grpc) deed.service = grpc["service"].string();
