@@ -119,13 +119,13 @@ void NodeDialer::Paths::choose() {
 
 // A tunnel that ends here may be dead without this server knowing, so the others are asked too.
 void NodeDialer::Paths::add_tunnels(Duration own_delay, bool repeats) {
-  add({Route::kOwnTunnel}, {.delay = own_delay, .repeats = repeats});
+  add({Route::kOwnTunnel}, {.delay = own_delay, .repeats = repeats, .is_tunnel = true});
   const store::Membership& membership = dialer_.context_.membership;
   const raft::NodeId self = membership.standing().self;
   for (const store::Member& member : membership.members()) {
     if (member.id == self || member.api_address.empty()) continue;
     add({Route::kOtherServer, member.api_address},
-        {.delay = own_delay + kNextPathDelay, .repeats = repeats});
+        {.delay = own_delay + kNextPathDelay, .repeats = repeats, .is_tunnel = true});
   }
 }
 

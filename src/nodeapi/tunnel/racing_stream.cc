@@ -125,7 +125,10 @@ void RacingStream::win(Attempt& attempt) {
   }
   winner_ = attempt.stream.get();
   reason_.clear();
-  awaits_bytes_ ? timer_->arm(deadline_) : timer_->disarm();
+  if (awaits_bytes_ && !attempt.path.is_tunnel)
+    timer_->arm(deadline_);
+  else
+    timer_->disarm();
   if (paused_) winner_->pause_reading(true);
   if (!early_.empty()) winner_->send(std::exchange(early_, {}));
   events_->on_connected();

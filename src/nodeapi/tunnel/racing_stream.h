@@ -30,10 +30,13 @@ struct RacePlan {
     Duration delay;
     bool is_last_resort = false;  // its delay also holds when all other paths have failed
     bool repeats = false;         // it is tried again after a failure
+    bool is_tunnel = false;
   };
   std::vector<Path> paths;
   port::Endpoint peer;
-  bool awaits_bytes = false;  // the timeout lasts until the target has sent something
+  // The timeout lasts until the target has sent something, since the kernel accepts connections for
+  // a process that hangs. A tunnel is exempt: the process itself accepts, and pings detect a hang.
+  bool awaits_bytes = false;
 };
 
 class RacingStream final : public port::Stream, port::Alarm {

@@ -291,6 +291,8 @@ TEST(RacingStream, EndsAsItsPlanSays) {
   EXPECT_EQ(race({{again, last}, {}}, {81, 80}), "connection refused 0");
   EXPECT_EQ(race({{again}, {}}, {0}), "late 4");
   EXPECT_EQ(race({{now}, {}, true}, {80}), "late 4");
+  // The first bytes may wait behind other streams of a tunnel on a slow link.
+  EXPECT_EQ(race({{{.delay = {}, .is_tunnel = true}}, {}, true}, {80}), "connected 10");
 }
 
 TEST(Heartbeats, OnlyASlowOneLengthensTheGracePeriod) {
