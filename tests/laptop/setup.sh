@@ -3,3 +3,9 @@
 # Sourced by tests/cluster/run.sh with SUITE=laptop (`make laptop-test`).
 . "$TOP/tests/cluster/nat.sh"
 . "$TOP/tests/cluster/laptop.sh"
+
+# The status page warns of a full disk, so it must not see the one of this machine.
+for n in $SERVERS $AGENTS; do
+  mkdir -p "$WORK/h$n/data"
+  mount -t tmpfs -o size=4g tmpfs "$WORK/h$n/data"
+done

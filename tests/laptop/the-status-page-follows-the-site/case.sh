@@ -4,6 +4,7 @@
 # The screenshots are left in $WORK.
 own_hosts 5 9 10
 make_site 9 10
+host 5 mount -t tmpfs -o size=4g tmpfs "$WORK/h5/data"
 for n in 1 2 3 4 5; do
   host "$n" sh -ec "cd /sys/class; mount -t tmpfs tmpfs thermal; mkdir thermal/thermal_zone0; cd thermal/thermal_zone0
     echo cpu-thermal > type; echo $((n == 5 ? -7500 : 44000 + n * 2100)) > temp"
