@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/remote/command_call.h"
 
-#include <algorithm>
-
 #include "api/commands/remote_commands.h"
 #include "base/bytes.h"
 #include "cli/printable.h"
@@ -39,26 +37,12 @@ CommandCall::CommandCall(port_linux::Machine& machine,
   timer_->arm(machine_.clock().now() + api::kCommandKeepalive);
 }
 
-// Only about a second of input is on its way. More would fill the tunnel of a node on a narrow
-// link, and other requests to that node would time out.
-bool CommandCall::takes_input() const {
-  const size_t window =
-      std::max({2 * api::kInputReceiptBytes, received_this_second_, received_last_second_});
-  return has_started() && !is_over_ && client_->backlog() == 0 && input_in_flight_ < window;
-}
-
-void CommandCall::count_receipts(size_t count) {
-  const size_t bytes = std::min(input_in_flight_, count * api::kInputReceiptBytes);
-  input_in_flight_ -= bytes;
-  if (const Mono now = machine_.clock().now(); now - second_began_ >= seconds(1)) {
-    second_began_ = now;
-    received_last_second_ = std::exchange(received_this_second_, 0);
-  }
-  received_this_second_ += bytes;
+size_t CommandCall::input_capacity() const {
+  return has_started() && !is_over_ && client_->backlog() == 0 ? window_.available() : 0;
 }
 
 void CommandCall::send_input(std::string_view bytes) {
-  input_in_flight_ += bytes.size();
+  window_.on_sent(bytes.size(), machine_.clock().now());
   client_->write(bytes.empty() ? api::command_frame(api::CommandChannel::kInputEnd, "\n")
                                : api::command_frame(api::CommandChannel::kInput, bytes));
 }
@@ -81,7 +65,8 @@ void CommandCall::on_body(std::string_view bytes) {
     const std::string_view piece = frames_.next(bytes);
     if (frames_.channel() == api::CommandChannel::kOutput) output += piece;
     if (frames_.channel() == api::CommandChannel::kError) errors += piece;
-    if (frames_.channel() == api::CommandChannel::kInputReceipt) count_receipts(piece.size());
+    if (frames_.channel() == api::CommandChannel::kInputReceipt)
+      window_.on_receipts(piece.size(), machine_.clock().now());
     if (frames_.channel() == api::CommandChannel::kExit && !piece.empty())
       end(static_cast<unsigned char>(piece[0]));
   }

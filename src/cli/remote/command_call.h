@@ -10,6 +10,7 @@
 
 #include "api/commands/command_frames.h"
 #include "cli/api_session.h"
+#include "cli/remote/upload_window.h"
 
 namespace coracle::cli {
 
@@ -30,7 +31,7 @@ class CommandCall final : http::DuplexEvents, port::Alarm {
   const std::string& node() const { return node_; }                // once it has started
   const Result<int>& exit_status() const { return exit_status_; }  // once it is over
 
-  bool takes_input() const;
+  size_t input_capacity() const;            // the bytes that may be sent now
   void send_input(std::string_view bytes);  // empty: the end
 
   // What has arrived; the user removes what it has handled.
@@ -46,7 +47,6 @@ class CommandCall final : http::DuplexEvents, port::Alarm {
   void on_alarm(port::Timer& timer) override;
   void end(Result<int> exit_status);
   void wake();
-  void count_receipts(size_t count);
 
   port_linux::Machine& machine_;
   const std::string server_;
@@ -59,10 +59,7 @@ class CommandCall final : http::DuplexEvents, port::Alarm {
   Result<int> exit_status_{0};
   bool is_over_ = false;
   int silent_periods_ = 0;
-  size_t input_in_flight_ = 0;
-  Mono second_began_;
-  size_t received_this_second_ = 0;
-  size_t received_last_second_ = 0;
+  UploadWindow window_;
 };
 
 }  // namespace coracle::cli

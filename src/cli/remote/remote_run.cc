@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/remote/remote_run.h"
 
+#include <algorithm>
 #include <cstdio>
 
 #include <unistd.h>
@@ -109,7 +110,7 @@ Result<int> exchange_streams(port_linux::Machine& machine,
   bool has_printed = false;
   for (uint64_t bytes = 0;; machine.run()) {
     has_printed = has_printed || call.is_over() || !call.output.empty() || !call.errors.empty();
-    if (input.bytes != nullptr && call.takes_input()) active = machine.clock().now();
+    if (input.bytes != nullptr && call.input_capacity() > 0) active = machine.clock().now();
     if (machine.clock().now() - active > kMentionSilenceAfter && !std::exchange(has_printed, true))
       call.errors = join({"still running on ", call.node(),
                           "; `coracle health` there shows whether its disk hangs\n"});
@@ -122,8 +123,9 @@ Result<int> exchange_streams(port_linux::Machine& machine,
     if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) return 1;  // the caller reports why
     print_error(take_terminal_text(call.errors, true));
     if (call.is_over()) return call.exit_status();
-    while (input.bytes != nullptr && call.takes_input()) {
-      const size_t got = TRY(input.bytes->read(buffer.data(), buffer.size()));
+    while (input.bytes != nullptr && call.input_capacity() > 0) {
+      const size_t wanted = std::min(buffer.size(), call.input_capacity());
+      const size_t got = TRY(input.bytes->read(buffer.data(), wanted));
       call.send_input({buffer.data(), got});
       progress.show_bytes(bytes += got, input.size);
       if (got == 0) input.bytes.reset();
