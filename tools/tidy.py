@@ -39,8 +39,10 @@ FALSE_REPORTS = [
     ("cplusplus.NewDeleteLeaks", "src/cli/volume/volume_api.cc", "src/cli/volume/volume_api.cc"),
     ("cplusplus.NewDeleteLeaks", "port/sim/disk.cc", "port/sim/disk.cc"),
     # When TRY returns from an initializer, it destroys the variable that was never constructed.
-    ("core.UndefinedBinaryOperatorResult", "*", "src/api/object.h"),
-    ("core.UndefinedBinaryOperatorResult", "*", "src/base/result.h"),
+    ("core.UndefinedBinaryOperatorResult", "src/controllers/node_ttl.cc", "src/api/object.h"),
+    ("core.UndefinedBinaryOperatorResult", "src/cluster/join/server_join.cc", "src/base/result.h"),
+    ("core.UndefinedBinaryOperatorResult", "src/cluster/recovery/rollback_copy.cc", "src/base/result.h"),
+    ("core.UndefinedBinaryOperatorResult", "src/nodeapi/volume/staging.cc", "src/base/result.h"),
 ]
 
 
