@@ -4,7 +4,7 @@ mkdir -p files/usr/bin
 cp -a "$POD_FILES"/lib* files
 cp -a "$POD_FILES/usr/lib" files/usr
 cp -a "$POD_FILES"/usr/bin/python3* files/usr/bin
-cp "$TOP/tests/devices/plugin.py" files
+tar -C "$TOP" -c tests/devices/plugin.py tests/lib/proto_types.py | tar -C files -x
 flash 1
 start_board
 IMAGE_FILES=$PWD/files load_image 1 plugin
@@ -19,7 +19,7 @@ spec:
   containers:
   - name: main
     image: coracle.local/plugin:1
-    command: [/usr/bin/python3, /plugin.py, /sockets, example.com/camera, /run/cameras]
+    command: [/usr/bin/python3, /tests/devices/plugin.py, /sockets, example.com/camera, /run/cameras]
     volumeMounts: [{name: sockets, mountPath: /sockets}, {name: cameras, mountPath: /run/cameras}]
   volumes:
   - {name: sockets, hostPath: {path: /var/lib/kubelet/device-plugins}}
