@@ -82,6 +82,7 @@ host() {
 }
 
 daemon_pid() { cat "$WORK/h$1/coracle.pid"; }  # as the host counts
+anonymous_rss() { host "$1" grep RssAnon "/proc/$(daemon_pid "$1")/status" | awk '{print $2}'; }  # of its daemon, in KiB
 daemon_alive() { host "$1" kill -0 "$(daemon_pid "$1")" 2> /dev/null; }
 kill_daemon() { host "$1" kill -9 "$(daemon_pid "$1")"; eventually 5 daemon_gone "$1"; }
 stop_daemon() { host "$1" kill "$(daemon_pid "$1")"; eventually 10 daemon_gone "$1"; }

@@ -13,7 +13,6 @@ figure() { note "fleet.$1" "$2" "$3"; echo "fleet.$1: $2 $3"; }
 start_capped() { with_memory_cap $((128 << 20)) start_server "$1"; }
 largest() { sort -g | tail -n 1; }
 cpu_ns() { cat "/proc/$(outer_pid "$1")"/task/*/schedstat | awk '{sum += $1} END {printf "%.0f", sum}'; }
-anonymous_rss() { awk '/^RssAnon/ {print $2}' "/proc/$(outer_pid "$1")/status"; }
 link_bytes() { host "$1" nft list counter inet fleet sent_and_received | awk '$3 == "bytes" {print $4}'; }
 pod_uids() { k -n fleet get pods -o 'jsonpath={range .items[*]}{.metadata.uid}{.metadata.deletionTimestamp}{"\n"}{end}' | sort | md5sum; }
 # wait_slowly SECONDS COMMAND...: as `eventually`, for checks that would be a load themselves

@@ -163,7 +163,7 @@ FIGURES = [
     Figure("discovery.cold", "ms for the first discovery after a start, with 100 CRDs", field="p50_ms"),
     Figure("openapi.cold", "ms for the first OpenAPI v2 document", field="p50_ms"),
     Figure("fleet.agent.1000", "MiB of the largest real agent among 1,000", 12),
-    Figure("fleet.anonymous.1000", "MiB of it that are anonymous"),
+    Figure("fleet.anonymous.1000", "MiB of anonymous memory of a real agent, at most"),
     Figure("fleet.rollout", "s until a DaemonSet runs on all of them"),
     *(row for name, what in (("failover", "after the leader's death"), ("return", "after an outage of all their links")) for row in (
         Figure(f"fleet.{name}", f"s until all are up to date {what}"),

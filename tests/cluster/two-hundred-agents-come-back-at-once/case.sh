@@ -17,7 +17,6 @@ said=$WORK/$CASE.herd
 herd=$!
 now_ms() { echo $(($(date +%s%N) / 1000000)); }
 mark() { ks "$1" -n default annotate service herd --overwrite "mark=$2"; }
-rss() { awk '/^RssAnon/ {print $2}' "/proc/$(pgrep -x coracle --ns "$(cat "$WORK/h$1/init")" --nslist pid)/status"; }
 begin=$(now_ms)
 eventually 60 grep -q '^complete' "$said"
 echo "$count agents have listed everything after $(($(now_ms) - begin)) ms"
@@ -27,7 +26,7 @@ eventually 10 grep -q '^mark 1$' "$said"
 
 old=$(leader) heirs=$(other_than "$(leader)")
 declare -A before
-for n in $heirs; do before[$n]=$(rss "$n"); done
+for n in $heirs; do before[$n]=$(anonymous_rss "$n"); done
 kill_daemon "$old"
 begin=$(now_ms)
 # shellcheck disable=SC2086
@@ -41,7 +40,7 @@ eventually 20 is_ready "$old"
 sleep 42  # a new leader gives every node its full grace: only now could one be missed
 equal "nodes taken for lost" "$(ks "$1" get nodes --no-headers | sed -n /NotReady/p)" ""
 for n in $heirs; do
-  grown=$(($(rss "$n") - before[$n]))
+  grown=$(($(anonymous_rss "$n") - before[$n]))
   echo "h$n: $grown KiB more for a third of them"
   [ $grown -lt 6144 ] || fail "h$n has grown by $grown KiB"
 done

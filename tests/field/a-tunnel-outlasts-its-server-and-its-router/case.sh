@@ -15,8 +15,7 @@ recovers() {  # recovers WHAT LIMIT_MS SERVER...
   eventually 30 is_reached_by "${@:3}"
   timed "reached again after $1" $(($(milliseconds) - began)) "$2"
 }
-rss() { host "$1" grep RssAnon "/proc/$(daemon_pid "$1")/status" | tr -cd 0-9; }
-all_rss() { local n sum=0; for n in $SERVERS 7; do sum=$((sum + $(rss "$n"))); done; echo $sum; }
+all_rss() { local n sum=0; for n in $SERVERS 7; do sum=$((sum + $(anonymous_rss "$n"))); done; echo $sum; }
 
 # Readers that have stalled hold up neither memory nor other streams.
 far=$(one_other_than "$(server_of 7)")
