@@ -44,6 +44,11 @@ Result<> Claim::load() {
   return refused({type, " volumes are not supported"});
 }
 
+Result<> Claim::reload_with_nodes() {
+  nodes_ = {};
+  return load();
+}
+
 Result<> Claim::bind_on(std::string_view node) {
   json::Tree tree;
   tree.make_object().object("metadata").object("annotations").set(api::kSelectedNode, node);

@@ -12,7 +12,8 @@ class Claim {
  public:
   Claim(VolumeApi& api, std::string_view ns, std::string name);
 
-  Result<> load();  // fails for a volume of an unsupported type
+  Result<> load();               // fails for a volume of an unsupported type
+  Result<> reload_with_nodes();  // load() reads the Nodes only once.
   // For a Pending claim: has its volume provisioned on that node, and loads it.
   Result<> bind_on(std::string_view node);
 

@@ -13,6 +13,7 @@ namespace coracle::cli {
 namespace {
 
 constexpr size_t kReplicaPollsMax = 300;  // one each second
+constexpr size_t kUpdateAttemptsMax = 10;
 
 Result<api::ReplicationRecord> record_of(const Claim& claim) {
   std::optional<api::ReplicationRecord> record = api::replication_of(claim.volume());
@@ -96,9 +97,7 @@ Result<> replace_both(VolumeApi& api,
   return store_record(api, claim, record);
 }
 
-}  // namespace
-
-Result<> move_replica(VolumeApi& api, Claim& claim, const Config& config) {
+Result<> try_move(VolumeApi& api, Claim& claim, const Config& config) {
   api::ReplicationRecord record = TRY(record_of(claim));
   const api::ReplicationSummary summary = summary_of(claim, record);
   api::Replica* replica = record.on(config.target_node);
@@ -122,16 +121,38 @@ Result<> move_replica(VolumeApi& api, Claim& claim, const Config& config) {
   return {};
 }
 
-Result<> prepare_replicas_for_import(VolumeApi& api, Claim& claim, const Config& config) {
-  api::ReplicationRecord record = TRY(record_of(claim));
-  if (const api::ReplicationSummary summary = summary_of(claim, record);
-      summary.state == "Unavailable") {
-    if (!config.force) return refused({summary.message, "; use --force to replace both replicas"});
-    TRY(replace_both(api, claim, record, config.target_node));
+Result<> replace_if_unavailable(VolumeApi& api, Claim& claim, const Config& config) {
+  const api::ReplicationRecord record = TRY(record_of(claim));
+  const api::ReplicationSummary summary = summary_of(claim, record);
+  if (summary.state != "Unavailable") return {};
+  if (!config.force) return refused({summary.message, "; use --force to replace both replicas"});
+  return replace_both(api, claim, record, config.target_node);
+}
+
+// Nodes and the controller write the record too. Their change may make the update wrong, so each
+// attempt decides again from the current state.
+Result<> retry_on_conflict(Result<> (*update)(VolumeApi&, Claim&, const Config&),
+                           VolumeApi& api,
+                           Claim& claim,
+                           const Config& config) {
+  for (size_t attempt = 1;; ++attempt) {
+    Result<> updated = update(api, claim, config);
+    if (updated || api.session().status() != 409 || attempt == kUpdateAttemptsMax) return updated;
+    TRY(claim.reload_with_nodes());
   }
+}
+
+}  // namespace
+
+Result<> move_replica(VolumeApi& api, Claim& claim, const Config& config) {
+  return retry_on_conflict(try_move, api, claim, config);
+}
+
+Result<> prepare_replicas_for_import(VolumeApi& api, Claim& claim, const Config& config) {
+  TRY(retry_on_conflict(replace_if_unavailable, api, claim, config));
   std::string shown;
   for (size_t polls = 0; polls < kReplicaPollsMax; ++polls) {
-    record = TRY(record_of(claim));
+    const api::ReplicationRecord record = TRY(record_of(claim));
     const api::ReplicationSummary summary = summary_of(claim, record);
     if (record.is_formatted || summary.state == "InSync") return {};
     if (std::exchange(shown, summary.message) != summary.message)
