@@ -2,6 +2,7 @@
 """[sig-node] Probes, hooks: upstream test/e2e/common/node/container_probe.go, lifecycle_hook.go. Upstream watches for
 minutes what must not happen; here it is a few periods of one second."""
 import time
+from datetime import datetime
 
 from cluster import condition
 from replay import equal, replays
@@ -56,11 +57,14 @@ def restarted_again(t):
 
 @replays(PROBE + "with readiness probe should not be ready before initial delay and never restart")
 def initial_delay(t):
-    probed(t, "serve http:8080", "readinessProbe", initialDelaySeconds=3, **WEB)
-    t.until("it runs", lambda: t.in_phase("probed", "Running"))
-    begin = time.monotonic()
+    probed(t, "serve http:8080", "readinessProbe", initialDelaySeconds=4, **WEB)
     t.until("it is ready", lambda: t.is_ready("probed"))
-    equal("after its delay", time.monotonic() - begin > 2, True)
+    # The node's own times, since a client can see the start late. They are whole seconds, so one second is allowed for.
+    status = t.get("pods", "probed")["status"]
+    started = status["containerStatuses"][0]["state"]["running"]["startedAt"]
+    ready = next(c["lastTransitionTime"] for c in status["conditions"] if c["type"] == "Ready")
+    waited = datetime.fromisoformat(ready) - datetime.fromisoformat(started)
+    equal(f"ready at {ready}, after the delay from {started}", waited.total_seconds() >= 3, True)
     equal("restarts", restarts(t, "probed"), 0)
 
 
