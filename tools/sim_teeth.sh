@@ -1,12 +1,13 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Plants each fault of src/base/tooth.h and simulates worlds until one goes wrong. A fault that is not
-# found within the time (SECONDS_EACH of processor time) is a hole in the simulator. Only the files
+# found within a fixed number of worlds is a hole in the simulator. Only the files
 # that hold a planted fault are compiled again; two faults are searched for at a time.
 # TEETH="18 19" tries only those. NO_BUILD=1 uses the programs as they are.
+# SECONDS_EACH also limits each search to that much processor time.
 set -u
 build=${BUILD:-build/release}
-seconds=${SECONDS_EACH:-120}
+seconds=${SECONDS_EACH:-0}
 log=$build/teeth.log
 mkdir -p "$build"
 if [ -z "${NO_BUILD:-}" ]; then
@@ -21,10 +22,10 @@ first_of_servers=$(sed '/only the simulation of whole servers/q' src/base/tooth.
 # Prints one line about the fault with this number. The world that fails must pass without the fault.
 search() {
   name=$(grep '^    ".*",$' src/base/tooth.h | sed -n "$(($1 + 1))p" | cut -d'"' -f2)
-  program=$build/coracle_quorum_teeth
-  [ "$1" -lt "$first_of_servers" ] || program=$build/coracle_servers_teeth
+  program=$build/coracle_quorum_teeth worlds=2000
+  [ "$1" -lt "$first_of_servers" ] || program=$build/coracle_servers_teeth worlds=50
   start=$(date +%s)
-  out=$(CORACLE_TOOTH=$1 "$program" --worlds 1000000 --failures 1 --seconds "$seconds" 2>&1)
+  out=$(CORACLE_TOOTH=$1 "$program" --worlds "$worlds" --failures 1 --seconds "$seconds" 2>&1)
   result=$?
   took=$(($(date +%s) - start))
   why=$(printf '%s\n' "$out" | grep -m 1 -o 'FAILED seed.*' || printf '%s\n' "$out" | tail -n 1)
