@@ -12,7 +12,9 @@ seed=$(on 1 'md5sum /var/lib/seedrng/seed.*') boot=$(boot_id)
 on 1 'until [ "$(cut -d. -f1 /proc/uptime)" -gt 130 ]; do sleep 5; done'  # twice the watchdog's period
 equal "the boot" "$(boot_id)" "$boot"
 
-on 1 'sysctl -w kernel.panic=0 vm.panic_on_oom=2; (sleep 1; tail /dev/zero) > /dev/null 2>&1 &'
+# One system call takes all memory: a program that grows in steps can thrash on its own code and never run out.
+on 1 'sysctl -w kernel.panic=0 vm.panic_on_oom=2 vm.overcommit_memory=1
+  (sleep 1; dd if=/dev/zero bs=1024M count=1) > /dev/null 2>&1 &'
 await console_has "end Kernel panic"
 await has_rebooted "$boot"
 wait_until_healthy 1
