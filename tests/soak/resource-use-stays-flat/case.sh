@@ -11,7 +11,6 @@ sample() {  # sample N: lines of "host resource amount"
   local pid
   pid=$(outer_pid "$1")
   printf "h$1 %s %s\n" \
-    memory "$(awk '/^RssAnon/ {print $2}' "/proc/$pid/status")" \
     descriptors "$(find "/proc/$pid/fd" -ignore_readdir_race | wc -l)" \
     mounts "$(wc -l < "/proc/$pid/mountinfo")" \
     rules "$(host "$1" nft list ruleset | wc -w)" \
@@ -21,7 +20,16 @@ sample() {  # sample N: lines of "host resource amount"
     disk "$(find "$WORK/h$1/data" -xdev -ignore_readdir_race -printf '%k\n' | awk '{sum += $1} END {print sum}')"
 }
 
+# A node returns freed heap to the kernel at intervals, so one reading per round would include an arbitrary amount of it.
+sample_memory() {
+  local n files=()
+  for n in $SERVERS $AGENTS; do files+=("host=h$n" "/proc/$(outer_pid "$n")/status"); done
+  while awk '/^RssAnon/ {print host, "memory", $2}' "${files[@]}"; do sleep 1; done
+}
+
 k -n "$NS" create -f "$here/service.yaml" > /dev/null
+sample_memory >> "$WORK/samples" &
+sampler=$!
 round=0 end=$((SECONDS + ${SOAK_MINUTES:-120} * 60))
 while [ $SECONDS -lt $end ]; do
   round=$((round + 1)) next=$((SECONDS + 20))
@@ -41,5 +49,6 @@ while [ $SECONDS -lt $end ]; do
   # The store holds the Events of an hour, so its size is flat only at a constant rate.
   sleep $((next > SECONDS ? next - SECONDS : 0))
 done
+kill $sampler || fail "a node has exited"
 echo "$round rounds"
 python3 "$here/trend.py" "$WORK/samples"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""trend.py SAMPLES: prints the median of each fifth of each series, and fails if one has grown."""
+"""trend.py SAMPLES: prints the median (for memory, the minimum) of each fifth of each series, and fails if one has grown."""
 import collections
 import statistics
 import sys
@@ -16,9 +16,10 @@ with open(sys.argv[1], encoding="utf-8") as samples:
 assert series, "no samples"
 has_grown = False
 for (resource, host), amounts in sorted(series.items()):
-    medians = [statistics.median_low(amounts[len(amounts) * i // 5:len(amounts) * (i + 1) // 5]) for i in range(5)]
+    level_of = min if resource == "memory" else statistics.median_low
+    levels = [level_of(amounts[len(amounts) * i // 5:len(amounts) * (i + 1) // 5]) for i in range(5)]
     baseline, growth = LIMITS.get(resource, COUNT_LIMIT)
-    grows = medians[-1] > medians[baseline] + growth
+    grows = levels[-1] > levels[baseline] + growth
     has_grown = has_grown or grows
-    print(resource, host, *medians, "FAILED: it grows" if grows else "")
+    print(resource, host, *levels, "FAILED: it grows" if grows else "")
 sys.exit(has_grown)
