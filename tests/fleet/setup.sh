@@ -98,15 +98,17 @@ check_packets() {
   done
 }
 
-# measure_idle AGENTS: for four heartbeats, after buffers have been freed, and away from the writes of each half hour
+# measure_idle AGENTS: for one period of the Pod watch's bookmarks, after buffers have been freed, and away from the writes of
+# each half hour
 measure_idle() {
-  local n cpu=() bytes=() seconds=60
+  local n cpu=() bytes=() seconds=240
   sleep 75
   while [ $(((EPOCHSECONDS + seconds + 5) % 1800)) -lt $((seconds + 10)) ]; do sleep 5; done
   for n in $SERVERS; do cpu[n]=$(cpu_ns "$n"); done
   for n in $AGENTS; do bytes[n]=$(link_bytes "$n"); done
   sleep $seconds
-  figure "traffic.$1" "$(for n in $AGENTS; do echo $(($(link_bytes "$n") - bytes[n])); done | sort -n | sed -n "$((REAL / 2 + 1))p")" B/min
+  for n in $AGENTS; do bytes[n]=$((($(link_bytes "$n") - bytes[n]) * 60 / seconds)); done
+  figure "traffic.$1" "$(printf '%s\n' "${bytes[@]}" | sort -n | sed -n "$((REAL / 2 + 1))p")" B/min
   figure "cpu.$1" "$(for n in $SERVERS; do echo $((($(cpu_ns "$n") - cpu[n]) / seconds / 1000)); done | largest)" us/s
   figure "server.$1" "$(mebibytes "$(for n in $SERVERS; do rss "$(outer_pid "$n")"; done | largest)")" MiB
   figure "agent.$1" "$(mebibytes "$(for n in $AGENTS; do rss "$(outer_pid "$n")"; done | largest)")" MiB

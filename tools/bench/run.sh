@@ -299,7 +299,7 @@ for run in $(seq 1 "$RUNS"); do
   if is_wanted flash.{one,many}; then apart store bench/store.sh; fi
   if is_wanted flash.{job,crash} && [ "$run" = 1 ]; then apart pod-flash bench/pod_flash.sh; fi  # it counts bytes, for 17 minutes
   if is_wanted leader namespaces; then apart leader bench/leader.sh; fi
-  if is_wanted fleet && [ "$run" = 1 ]; then apart fleet bench/fleet.sh; fi  # it takes a quarter of an hour
+  if is_wanted fleet && [ "$run" = 1 ]; then apart fleet bench/fleet.sh; fi  # it takes 25 minutes
   if is_wanted burst; then apart burst bench/burst.sh; fi
   if is_wanted ha; then apart ha bench/ha.sh; fi
   if is_wanted release; then apart release bench/release.sh; fi
