@@ -97,15 +97,17 @@ bool AddressPool::overlaps(const Cidr& network) const {
   });
 }
 
-std::optional<Ip> AddressPool::first_free(bool is_ip6, const std::set<Ip>& taken) const {
-  for (const Range& range : ranges_) {
-    if (range.first.is_ip6() != is_ip6) continue;
-    for (Ip address = range.first; address <= range.last; address = address_after(address)) {
-      const bool is_usable = range.first == range.last || looks_like_a_host(address);
-      if (is_usable && address != reserved_ && !taken.contains(address)) return address;
+void AddressPool::Cursor::advance() {
+  for (; range_ < pool_.ranges_.size(); ++range_) {
+    const Range& range = pool_.ranges_[range_];
+    if (range.first.is_ip6() != is_ip6_) continue;
+    while (address_ != range.last) {
+      address_ = address_ ? address_after(*address_) : range.first;
+      const bool is_usable = range.first == range.last || looks_like_a_host(*address_);
+      if (is_usable && address_ != pool_.reserved_) return;
     }
+    address_.reset();
   }
-  return std::nullopt;
 }
 
 }  // namespace coracle::api

@@ -3,7 +3,7 @@
 // that it has one.
 #pragma once
 
-#include <set>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -32,9 +32,21 @@ class AddressPool {
   bool empty() const { return ranges_.empty(); }
   bool contains(const Ip& address) const;
   bool overlaps(const Cidr& network) const;
-  // In the order of the entries. An IPv4 address that ends in .0 or .255, and the first of an IPv6
-  // /64, are left out: they are usually not addresses of hosts.
-  std::optional<Ip> first_free(bool is_ip6, const std::set<Ip>& taken) const;
+
+  // Visits the addresses of one family in the order of the entries. An IPv4 address that ends in .0
+  // or .255, and the first of an IPv6 /64, are left out: they are usually not addresses of hosts.
+  class Cursor {
+   public:
+    Cursor(const AddressPool& pool, bool is_ip6) : pool_(pool), is_ip6_(is_ip6) { advance(); }
+    const std::optional<Ip>& address() const { return address_; }  // none after the last
+    void advance();
+
+   private:
+    const AddressPool& pool_;
+    const bool is_ip6_;
+    size_t range_ = 0;
+    std::optional<Ip> address_;
+  };
 
  private:
   struct Range {

@@ -4,6 +4,7 @@
 // address. An address that is given up is free only in the next plan, when that write has
 // succeeded. Services with the same allow-shared-ip can have one address.
 #include <algorithm>
+#include <set>
 
 #include "api/conditions.h"
 #include "api/network/address_pool.h"
@@ -11,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/search.h"
 #include "controllers/census.h"
+#include "controllers/network/address_users.h"
 #include "controllers/network/load_balancer_status.h"
 #include "controllers/network/service_endpoints.h"
 #include "controllers/owners.h"
@@ -19,6 +21,8 @@
 namespace coracle::controllers {
 
 namespace {
+
+constexpr size_t kPoolAddressesMax = 2;  // of one Service
 
 class PoolAllocator {
  public:
@@ -30,23 +34,24 @@ class PoolAllocator {
     std::string addresses;  // " 192.0.2.1 2001:db8::1"
     std::string problem;    // why it has none, or not the one that it asks for
   };
-  struct User {
-    std::string title;  // "Service d/web", "Node gw1"
-    api::AddressSharing sharing = {};
-    uint64_t version = UINT64_MAX;  // of a Service that has the address in its status
+  struct Balancer {
+    api::ObjectRef object;
+    AddressUsers::Id user;
   };
-  void read_service(const api::ObjectRef& object);
-  void use(const Ip& address, const User& user);
-  const User* find_conflict(const Ip& address, const User& user, uint64_t before = 0) const;
-  Result<Ip> choose(json::Node service, const User& user, bool is_ip6, const Ip* requested) const;
-  Outcome assign(const Parsed& service, const std::vector<Ip>& requested);
-  Outcome allocate(const Parsed& service);
+  bool read_balancer(const api::ObjectRef& object);
+  void read_address_lists(const api::Object& object);
+  std::optional<Ip> first_free(bool is_ip6);
+  Result<Ip> choose(json::Node service, const AddressUser& user, bool is_ip6, const Ip* requested);
+  Outcome assign(json::Node service, AddressUsers::Id user, const std::vector<Ip>& requested);
+  Outcome allocate(json::Node service, AddressUsers::Id user);
   void write_status(const Parsed& service, const Outcome& outcome, api::Plan& plan) const;
 
   const Now& now_;
-  std::vector<api::ObjectRef> services_;
-  std::multimap<Ip, User> users_;
-  std::set<Ip> unavailable_;  // those, and the ones that Services ask for
+  std::vector<Balancer> balancers_;
+  AddressUsers users_;
+  std::set<Ip> requested_;
+  // For IPv4 and IPv6. No address becomes free during a plan, so each is passed only once.
+  std::optional<api::AddressPool::Cursor> cursors_[2];
 };
 
 std::string service_title(const api::Object& service) {
@@ -55,85 +60,95 @@ std::string service_title(const api::Object& service) {
 
 PoolAllocator::PoolAllocator(const Now& now) : now_(now) {
   for (const auto& [name, node] : now.census.nodes()) {
-    use(node.address, {"Node " + name, {}, 0});
-    if (node.address6) use(*node.address6, {"Node " + name, {}, 0});
+    const AddressUsers::Id user = users_.add_user({"Node " + name, {}, 0});
+    users_.assign(node.address, user);
+    if (node.address6) users_.assign(*node.address6, user);
   }
-  std::vector<api::ObjectRef> with_external_ips;
+  std::vector<api::Key> with_lists;  // Their texts together may take 10 MiB.
   api::for_each(now.state, api::kService, {}, [&](const api::ObjectRef& object) {
-    if (may_be_load_balancer(*object)) read_service(object);
-    if (contains(object->text(), "\"externalIPs\"")) with_external_ips.push_back(object);
+    const bool has_long_status = may_be_load_balancer(*object) && read_balancer(object);
+    if (now.pool != nullptr && (has_long_status || contains(object->text(), "\"externalIPs\"")))
+      with_lists.push_back(
+          {&api::kService, std::string(object->ns()), std::string(object->name())});
   });
-  for (const api::ObjectRef& object : with_external_ips) {
-    json::Tree tree;
-    for (const json::Node text : object->parse(tree)["spec"]["externalIPs"]) {
-      if (const auto address = parse_ip(text.string())) use(*address, {service_title(*object)});
-    }
+  for (const api::Key& key : with_lists) {
+    if (const api::ObjectRef object = now.state.get(api::kService, key.ns, key.name))
+      read_address_lists(*object);
   }
+  users_.sort_listed();
 }
 
-void PoolAllocator::read_service(const api::ObjectRef& object) {
+// Returns whether its status is too long to be from the pool, and is left to read_address_lists().
+bool PoolAllocator::read_balancer(const api::ObjectRef& object) {
   json::Tree tree;
   const json::Node service = object->parse(tree);
-  const std::vector<Ip> pooled = api::pool_addresses(service);
-  User user{service_title(*object), {}, object->version()};
+  const AddressUsers::Id user =
+      users_.add_user({service_title(*object), api::AddressSharing(service), object->version()});
+  if (!object->deleting()) balancers_.push_back({object, user});
+  if (const Result<std::vector<Ip>> requested = api::requested_addresses(service))
+    requested_.insert(requested->begin(), requested->end());
+
   const json::Node ingresses = service["status"]["loadBalancer"]["ingress"];
-  if (pooled.size() == ingresses.size() && pooled.size() <= 2)
-    user.sharing = api::AddressSharing(service);
+  if (ingresses.size() > kPoolAddressesMax) return true;
+  const bool can_share = api::pool_addresses(service).size() == ingresses.size();
+  const AddressUsers::Id holder =
+      can_share ? user : users_.add_user({service_title(*object), {}, object->version()});
   for (const json::Node ingress : ingresses) {
-    if (const auto address = parse_ip(ingress["ip"].string())) use(*address, user);
+    if (const auto address = parse_ip(ingress["ip"].string())) users_.assign(*address, holder);
   }
-  if (const Result<std::vector<Ip>> requested = api::requested_addresses(service)) {
-    for (const Ip& address : *requested)
-      unavailable_.insert(address);
-  }
-  if (!object->deleting()) services_.push_back(object);
+  return false;
 }
 
-void PoolAllocator::use(const Ip& address, const User& user) {
-  users_.emplace(address, user);
-  unavailable_.insert(address);
+// Keeps only the addresses that a Service could get, or has kept from a former pool.
+void PoolAllocator::read_address_lists(const api::Object& object) {
+  const auto add = [&](json::Node text, AddressUsers::Id user) {
+    const std::optional<Ip> address = parse_ip(text.string());
+    if (address && (now_.pool->contains(*address) || users_.is_assigned(*address)))
+      users_.add_listed(*address, user);
+  };
+  json::Tree tree;
+  const json::Node service = object.parse(tree);
+  const json::Node ingresses = service["status"]["loadBalancer"]["ingress"];
+  if (ingresses.size() > kPoolAddressesMax) {
+    const AddressUsers::Id holder = users_.add_user({service_title(object), {}, object.version()});
+    for (const json::Node ingress : ingresses)
+      add(ingress["ip"], holder);
+  }
+  const AddressUsers::Id user = users_.add_user({service_title(object)});
+  for (const json::Node text : service["spec"]["externalIPs"])
+    add(text, user);
 }
 
-// With `before`, only those count that were last written before that version.
-const PoolAllocator::User* PoolAllocator::find_conflict(const Ip& address,
-                                                        const User& user,
-                                                        uint64_t before) const {
-  for (auto at = users_.lower_bound(address); at != users_.end() && at->first == address; ++at) {
-    const User& other = at->second;
-    if (other.title != user.title && (before == 0 || other.version < before) &&
-        !user.sharing.obstacle(other.sharing).empty())
-      return &other;
+std::optional<Ip> PoolAllocator::first_free(bool is_ip6) {
+  std::optional<api::AddressPool::Cursor>& slot = cursors_[is_ip6 ? 1 : 0];
+  api::AddressPool::Cursor& cursor = slot ? *slot : slot.emplace(*now_.pool, is_ip6);
+  for (; const std::optional<Ip> address = cursor.address(); cursor.advance()) {
+    if (!users_.is_used(*address) && !requested_.contains(*address)) return address;
   }
-  return nullptr;
+  return std::nullopt;
 }
 
 // A Service keeps what it has, even if the pool no longer contains it. When two can no longer share
 // an address, the one that was changed gives it up.
 Result<Ip> PoolAllocator::choose(json::Node service,
-                                 const User& user,
+                                 const AddressUser& user,
                                  bool is_ip6,
-                                 const Ip* requested) const {
+                                 const Ip* requested) {
   for (const Ip& own : api::pool_addresses(service)) {
     if (own.is_ip6() == is_ip6 && (requested == nullptr || own == *requested) &&
-        find_conflict(own, user, user.version) == nullptr)
+        users_.find_conflict(own, user, user.version) == nullptr)
       return own;
   }
   if (requested == nullptr) {
-    for (auto at = users_.begin(); user.sharing.is_wanted() && at != users_.end();
-         at = users_.upper_bound(at->first)) {
-      const Ip& used = at->first;
-      if (used.is_ip6() == is_ip6 && now_.pool->contains(used) &&
-          find_conflict(used, user) == nullptr)
-        return used;
-    }
-    if (const std::optional<Ip> free = now_.pool->first_free(is_ip6, unavailable_)) return *free;
+    if (const auto shared = users_.find_shareable(user, *now_.pool, is_ip6)) return *shared;
+    if (const std::optional<Ip> free = first_free(is_ip6)) return *free;
     return fail(Code::kUnavailable,
                 join({"load-balancer-pool has no free ", is_ip6 ? "IPv6" : "IPv4", " address"}));
   }
   if (!now_.pool->contains(*requested))
     return fail(Code::kBadRequest,
                 join({"loadBalancerIP ", requested->text(), " is not in load-balancer-pool"}));
-  const User* other = find_conflict(*requested, user);
+  const AddressUser* other = users_.find_conflict(*requested, user);
   if (other == nullptr) return *requested;
   std::string message = join({"loadBalancerIP ", requested->text(), " is used by ", other->title});
   if (user.sharing.is_wanted()) message += join({": ", user.sharing.obstacle(other->sharing)});
@@ -143,40 +158,40 @@ Result<Ip> PoolAllocator::choose(json::Node service,
 }
 
 // One family suffices, unless the Service asks for an address of the other.
-PoolAllocator::Outcome PoolAllocator::assign(const Parsed& service,
+PoolAllocator::Outcome PoolAllocator::assign(json::Node service,
+                                             AddressUsers::Id user,
                                              const std::vector<Ip>& requested) {
-  const User user{service_title(*service.ref), api::AddressSharing(service.node),
-                  service.ref->version()};
   std::vector<Ip> chosen;
   Outcome outcome;
-  for (const std::string_view family : ip_families(service.node)) {
+  for (const std::string_view family : ip_families(service)) {
     const bool is_ip6 = family == "IPv6";
     const auto fixed = std::ranges::find(requested, is_ip6, &Ip::is_ip6);
     const bool is_fixed = fixed != requested.end();
-    const Result<Ip> address = choose(service.node, user, is_ip6, is_fixed ? &*fixed : nullptr);
+    const Result<Ip> address =
+        choose(service, users_.user(user), is_ip6, is_fixed ? &*fixed : nullptr);
     if (!address && is_fixed) return {{}, address.error().message};
     if (address) chosen.push_back(*address);
     if (!address && outcome.problem.empty()) outcome.problem = address.error().message;
   }
   for (const Ip& address : chosen) {
-    use(address, user);
+    users_.assign(address, user);
     outcome.addresses += join({" ", address.text()});
     outcome.problem.clear();
   }
   return outcome;
 }
 
-PoolAllocator::Outcome PoolAllocator::allocate(const Parsed& service) {
-  const Result<std::vector<Ip>> requested = api::requested_addresses(service.node);
+PoolAllocator::Outcome PoolAllocator::allocate(json::Node service, AddressUsers::Id user) {
+  const Result<std::vector<Ip>> requested = api::requested_addresses(service);
   Outcome outcome =
-      requested ? assign(service, *requested) : Outcome{{}, requested.error().message};
+      requested ? assign(service, user, *requested) : Outcome{{}, requested.error().message};
   if (!outcome.addresses.empty()) return outcome;
   // Earlier releases ignored the annotations, so one that cannot be met takes no address away.
-  const std::vector<Ip> own = api::pool_addresses(service.node);
-  const std::string_view fixed = service.node["spec"]["loadBalancerIP"].string();
+  const std::vector<Ip> own = api::pool_addresses(service);
+  const std::string_view fixed = service["spec"]["loadBalancerIP"].string();
   if (!own.empty() &&
       (fixed.empty() || std::ranges::count(own, parse_ip(fixed).value_or(Ip())) > 0))
-    outcome.addresses = assign(service, own).addresses;
+    outcome.addresses = assign(service, user, own).addresses;
   return outcome;
 }
 
@@ -210,10 +225,10 @@ void PoolAllocator::write_status(const Parsed& service,
 
 api::Plan PoolAllocator::plan() {
   api::Plan plan;
-  for (const api::ObjectRef& object : services_) {
+  for (const auto& [object, user] : balancers_) {
     const Parsed service = parse(object);
     if (uses_pool(now_, service.node)) {
-      if (now_.pool != nullptr) write_status(service, allocate(service), plan);
+      if (now_.pool != nullptr) write_status(service, allocate(service.node, user), plan);
     } else if (remove_service_condition(service.node, api::kPoolCondition)) {
       plan.calls.push_back(update_call(service, api::Subresource::kStatus));
     }
