@@ -72,6 +72,7 @@ Result<> NodeNetwork::start(api::Client& node_client,
   proxy::ProxyOptions rules = proxy_options(config_, layout_);
   rules.events = events_.get();
   rules.gateway = layout_.gateway();
+  rules.rule_bytes_max = machine_.budget().request_bytes_max;
   proxy_ = std::make_unique<proxy::ServiceProxy>(proxy_client, clock, machine_.packet_filter(),
                                                  std::move(rules));
   const proxy::DnsPorts ports{clock,

@@ -24,11 +24,6 @@ constexpr Duration kRetryAfter = seconds(5);
 // The kernel sends no notification when route_localnet is reset.
 constexpr Duration kLookAfter = seconds(30);
 constexpr size_t kChangesMax = 64;  // Services in one turn; more are applied as a whole
-// The budget of plan_service(): by the size of a Service and its slices, and half of what the other
-// Services have left of the pool.
-constexpr uint64_t kBytesPerRuleCost = 32;
-constexpr uint64_t kRuleCostMinimum = 512;
-constexpr uint64_t kRuleCostPool = 131'072;
 constexpr size_t kSliceBytesMax = size_t{4} * 1024 * 1024;  // All are parsed at the same time.
 constexpr char kPodMark = '/';                              // begins no name of a Service
 
@@ -61,7 +56,8 @@ ServiceProxy::ServiceProxy(api::Client& client,
     : client_(client),
       clock_(clock),
       filter_(filter),
-      options_(std::move(options)) {
+      options_(std::move(options)),
+      shares_(options_.rule_bytes_max / kBytesPerRuleElement) {
   for (const Cidr& services : ranges_of(options_.service_cidr)) {
     if (const std::optional<Cidr>& pods = options_.pod_cidr.of_family(services.is_ip6()))
       families_.push_back({services, *pods, clock.timer(*this)});
@@ -206,7 +202,7 @@ std::vector<port::ServiceChanges> ServiceProxy::plan_dirty() {
     const api::ObjectRef object =
         client_.state().get(is_pod ? api::kPod : api::kService, name.ns, name.name.substr(is_pod));
     std::vector<port::VirtualService> services;
-    if (const auto returned = borrowed_.extract(name)) borrowed_total_ -= returned.mapped();
+    shares_.release(name);
     if (object) services = plan(name, *object);
     const auto planned = planned_.try_emplace(name).first;
     for (size_t i = 0; i < families_.size() && !applies_all_ && planned->second != services; i++) {
@@ -250,11 +246,12 @@ std::vector<port::VirtualService> ServiceProxy::plan(const ServiceName& name,
       slices.push_back(slice->parse(trees.emplace_back()));
     }
   }
-  const uint64_t own = (object.text().size() + slice_bytes) / kBytesPerRuleCost + kRuleCostMinimum;
-  RuleBudget budget{own + (kRuleCostPool - borrowed_total_) / 2};
+  const uint64_t bytes = object.text().size() + slice_bytes;
+  RuleBudget budget{shares_.limit(name, bytes)};
   std::vector<port::VirtualService> services = plan_service(
       node, slices, {options_.node_name, zone_, addresses_, client_.forwarded_server()}, &budget);
-  if (budget.used > own) borrowed_total_ += borrowed_[name] = budget.used - own;
+  services.shrink_to_fit();
+  shares_.charge(name, bytes, budget.used);
   if (budget.is_exceeded) {
     report_excess(object, join({"its ports times its addresses and endpoints exceed the limit of ",
                                 std::to_string(budget.limit), " rule elements"}));

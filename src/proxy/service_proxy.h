@@ -13,6 +13,7 @@
 #include "port/clock.h"
 #include "port/packet_filter.h"
 #include "proxy/local_pods.h"
+#include "proxy/rule_shares.h"
 #include "proxy/slice_index.h"
 
 namespace coracle::proxy {
@@ -26,6 +27,7 @@ struct ProxyOptions {
   std::vector<port::VirtualService> own;
   api::EventRecorder* events = nullptr;  // for Services that exceed their budget
   std::optional<Ip> gateway = {};        // the primary address of pod_link
+  uint64_t rule_bytes_max = UINT64_MAX;  // memory for the rules of all Services
 };
 
 class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
@@ -83,9 +85,7 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   ProxyOptions options_;
   std::set<ServiceName> dirty_;
   std::map<ServiceName, std::vector<port::VirtualService>> planned_;  // Pods: see mark_pod
-  // Each Service may use rules in proportion to its size. These have drawn on the common pool too.
-  std::map<ServiceName, uint64_t> borrowed_;
-  uint64_t borrowed_total_ = 0;
+  RuleShares shares_;
   std::multimap<ServiceName, LocalAddresses> local_pods_;  // those with host ports
   SliceIndex slices_;
   std::string zone_;           // of this node
