@@ -74,6 +74,7 @@ std::optional<AddressPool::Range> AddressPool::parse_range(std::string_view text
 Result<AddressPool> AddressPool::parse(std::span<const std::string> entries) {
   AddressPool pool;
   for (const std::string& entry : entries) {
+    if (entry.empty()) continue;  // which clears the cluster setting
     for (const std::string_view text : split(entry, ',')) {
       const std::optional<Range> range = parse_range(trim(text));
       if (!range || !can_be_announced(range->first) || !can_be_announced(range->last))
