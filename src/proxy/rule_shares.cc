@@ -24,14 +24,19 @@ uint64_t excess(uint64_t amount, uint64_t over) {
 
 }  // namespace
 
-uint64_t RuleShares::limit(const ServiceName& service, uint64_t bytes) const {
+RuleShares::Limits RuleShares::limits(const ServiceName& service, uint64_t bytes) const {
   const auto found = namespaces_.find(service.ns);
   const uint64_t of_namespace = found != namespaces_.end() ? found->second : 0;
-  const uint64_t namespace_max = (node_max_ - (total_.of_node - of_namespace)) / 2;
-  const uint64_t as_ordinary = std::min(excess(namespace_max, of_namespace), kOrdinaryElements);
-  const uint64_t as_large = excess(namespace_max / 4 * 3, of_namespace);
-  return std::min(proportional_elements(bytes) + (kPoolElements - total_.of_pool) / 2,
-                  guaranteed_elements(bytes) + std::max(as_ordinary, as_large));
+  const auto share_of = [&](uint64_t capacity) {
+    return excess(excess(capacity, total_.of_node - of_namespace) / 2, of_namespace);
+  };
+  const auto limit_with = [&](uint64_t share) {
+    return std::min(proportional_elements(bytes) + (kPoolElements - total_.of_pool) / 2,
+                    guaranteed_elements(bytes) + share);
+  };
+  const uint64_t unreserved = share_of(node_max_ / 4 * 3);
+  const uint64_t with_reserve = std::min(share_of(node_max_), kOrdinaryElements);
+  return {limit_with(std::max(unreserved, with_reserve)), limit_with(unreserved)};
 }
 
 void RuleShares::charge(const ServiceName& service, uint64_t bytes, uint64_t used) {

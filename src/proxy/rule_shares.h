@@ -6,7 +6,7 @@
 //
 // All Services together must fit the node's memory. Each is guaranteed a few elements for its size,
 // which the API limits. The rest comes from `node_max`, of which a namespace gets half of what the
-// others have left. Large Services leave a quarter of that for ordinary ones.
+// others have left. The last quarter is reserved for ordinary Services that fit whole.
 #pragma once
 
 #include <cstdint>
@@ -24,10 +24,15 @@ class RuleShares {
  public:
   explicit RuleShares(uint64_t node_max) : node_max_(node_max) {}
 
+  struct Limits {
+    uint64_t whole;    // if all of the Service fits
+    uint64_t partial;  // otherwise; never more than `whole`
+  };
   // `bytes` is the size of the Service and its slices. Call release() before planning it again.
-  uint64_t limit(const ServiceName& service, uint64_t bytes) const;
+  Limits limits(const ServiceName& service, uint64_t bytes) const;
   void charge(const ServiceName& service, uint64_t bytes, uint64_t used);
   void release(const ServiceName& service);
+  uint64_t charged() const { return total_.of_node; }  // beyond all guarantees
 
  private:
   struct Charge {

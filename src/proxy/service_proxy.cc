@@ -57,7 +57,8 @@ ServiceProxy::ServiceProxy(api::Client& client,
       clock_(clock),
       filter_(filter),
       options_(std::move(options)),
-      shares_(options_.rule_bytes_max / kBytesPerRuleElement) {
+      shares_(options_.rule_bytes_max / kBytesPerRuleElement),
+      replan_(clock.timer(*this)) {
   for (const Cidr& services : ranges_of(options_.service_cidr)) {
     if (const std::optional<Cidr>& pods = options_.pod_cidr.of_family(services.is_ip6()))
       families_.push_back({services, *pods, clock.timer(*this)});
@@ -190,7 +191,14 @@ bool ServiceProxy::is_served(const Family& family, const port::VirtualPort& at) 
   return !has_it(family.service_cidr) && std::ranges::none_of(added_cidrs_, has_it);
 }
 
+void ServiceProxy::replan_incomplete() {
+  dirty_.insert(incomplete_.begin(), incomplete_.end());
+  on_turn_end();
+  replan_->disarm();  // What they free for each other must not start an endless series.
+}
+
 void ServiceProxy::on_alarm(port::Timer& timer) {
+  if (&timer == replan_.get()) return replan_incomplete();
   for (Family& family : families_)
     if (family.again.get() == &timer) apply(family);
 }
@@ -202,8 +210,12 @@ std::vector<port::ServiceChanges> ServiceProxy::plan_dirty() {
     const api::ObjectRef object =
         client_.state().get(is_pod ? api::kPod : api::kService, name.ns, name.name.substr(is_pod));
     std::vector<port::VirtualService> services;
+    const uint64_t charged = shares_.charged();
     shares_.release(name);
+    incomplete_.erase(name);
     if (object) services = plan(name, *object);
+    if (shares_.charged() < charged && !incomplete_.empty() && !replan_->armed())
+      replan_->arm(clock_.now() + kRetryAfter);
     const auto planned = planned_.try_emplace(name).first;
     for (size_t i = 0; i < families_.size() && !applies_all_ && planned->second != services; i++) {
       for (const port::VirtualService& each : planned->second)
@@ -247,16 +259,24 @@ std::vector<port::VirtualService> ServiceProxy::plan(const ServiceName& name,
     }
   }
   const uint64_t bytes = object.text().size() + slice_bytes;
-  RuleBudget budget{shares_.limit(name, bytes)};
-  std::vector<port::VirtualService> services = plan_service(
-      node, slices, {options_.node_name, zone_, addresses_, client_.forwarded_server()}, &budget);
-  services.shrink_to_fit();
-  shares_.charge(name, bytes, budget.used);
+  const Place here{options_.node_name, zone_, addresses_, client_.forwarded_server()};
+  const RuleShares::Limits limits = shares_.limits(name, bytes);
+  RuleBudget budget{limits.whole};
+  std::vector<port::VirtualService> services = plan_service(node, slices, here, &budget);
   if (budget.is_exceeded) {
-    report_excess(object, join({"its ports times its addresses and endpoints exceed the limit of ",
-                                std::to_string(budget.limit), " rule elements"}));
+    incomplete_.insert(name);
+    report_excess(object, join({"its ports, addresses and endpoints exceed the limit of ",
+                                std::to_string(limits.whole),
+                                " rule elements, which depends on the node's memory and on the "
+                                "other Services"}));
   }
-  return services;
+  if (budget.is_exceeded && budget.used > limits.partial) {
+    budget = {limits.partial};
+    services = plan_service(node, slices, here, &budget);
+  }
+  shares_.charge(name, bytes, budget.used);
+  // The result is kept, so it gets no spare capacity.
+  return {std::make_move_iterator(services.begin()), std::make_move_iterator(services.end())};
 }
 
 void ServiceProxy::report_excess(const api::Object& service, std::string_view why) {

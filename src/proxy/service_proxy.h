@@ -73,6 +73,7 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   std::vector<port::VirtualService> plan(const ServiceName& name, const api::Object& object);
   void report_excess(const api::Object& service, std::string_view why);
   void mark_all();
+  void replan_incomplete();
   bool learn_node();
   std::vector<port::ServiceChanges> plan_dirty();  // one for each family
   bool is_served(const Family& family, const port::VirtualPort& at) const;
@@ -86,6 +87,8 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   std::set<ServiceName> dirty_;
   std::map<ServiceName, std::vector<port::VirtualService>> planned_;  // Pods: see mark_pod
   RuleShares shares_;
+  std::set<ServiceName> incomplete_;  // served in part; planned again when others use less
+  std::unique_ptr<port::Timer> replan_;
   std::multimap<ServiceName, LocalAddresses> local_pods_;  // those with host ports
   SliceIndex slices_;
   std::string zone_;           // of this node

@@ -57,6 +57,7 @@ class ServiceProxyTest : public ::testing::Test {
                          {}};
     options.own.push_back({{*parse_ip("10.43.0.10"), port::Transport::kUdp, 53}, {}});
     options.events = &events_;
+    options.rule_bytes_max = rule_bytes_max_;
     proxy_ = std::make_unique<ServiceProxy>(client_, world_.machine().clock(), kernel_, options);
     proxy_->start();
     world_.run_for(seconds(1));
@@ -68,6 +69,23 @@ class ServiceProxyTest : public ::testing::Test {
     world_.run_for(milliseconds(1));
   }
 
+  void put_with_ports(std::string_view ns,
+                      std::string_view name,
+                      std::string_view address,
+                      int count) {
+    std::string ports;
+    for (int port = 1; port <= count; ++port)
+      ports += join({port > 1 ? "," : "", R"({"port":)", std::to_string(port), "}"});
+    client_.put(api::kService,
+                join({R"({"metadata":{"name":")", name, R"(","namespace":")", ns,
+                      R"("},"spec":{"clusterIPs":[")", address, R"("],"ports":[)", ports, "]}}"}));
+    world_.run_for(milliseconds(1));
+  }
+  size_t ports_at(std::string_view address) const {
+    return static_cast<size_t>(std::ranges::count(split(kernel_.applied.back(), ' '), address));
+  }
+
+  uint64_t rule_bytes_max_ = UINT64_MAX;
   port_sim::World world_{7};
   FakeClient client_;
   Kernel kernel_;
@@ -167,6 +185,27 @@ TEST_F(ServiceProxyTest, PortsTimesAddressesAreMeteredAndOtherServicesStay) {
   ASSERT_EQ(client_.events.size(), 4u);
   EXPECT_NE(client_.events[0].find("exceed the limit of 66"), std::string::npos);
   EXPECT_NE(client_.events[1].find("exceed the limit of 33"), std::string::npos);
+}
+
+TEST_F(ServiceProxyTest, LargeServicesOfManyNamespacesLeaveRoomForAnOrdinaryOne) {
+  rule_bytes_max_ = 2048 * kBytesPerRuleElement;
+  for (int i = 100; i < 140; ++i)
+    put_with_ports("a" + std::to_string(i), "large", "10.43.1." + std::to_string(i), 300);
+  put_with_ports("shop", "web", "10.43.0.7", 20);
+  start(false);
+  EXPECT_LT(ports_at("10.43.1.139"), 20u);
+  EXPECT_EQ(ports_at("10.43.0.7"), 20u);
+}
+
+TEST_F(ServiceProxyTest, AnIncompleteServiceIsServedWholeWhenOthersUseLess) {
+  rule_bytes_max_ = 1024 * kBytesPerRuleElement;
+  start(false);
+  put_with_ports("shop", "first", "10.43.0.6", 100);
+  put_with_ports("shop", "web", "10.43.0.7", 100);
+  EXPECT_LT(ports_at("10.43.0.7"), 100u);
+  put_with_ports("shop", "first", "10.43.0.6", 1);
+  world_.run_for(seconds(6));
+  EXPECT_EQ(ports_at("10.43.0.7"), 100u);
 }
 
 TEST_F(ServiceProxyTest, TablesThatSomebodyFlushedComeBack) {
