@@ -12,6 +12,7 @@
 #include "api/quarantine/quarantine.h"
 #include "api/schema/processing.h"
 #include "api/selector.h"
+#include "api/skim.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/admission/admission_review.h"
 #include "apiserver/admission/admission_variables.h"
@@ -22,6 +23,7 @@
 #include "base/error_reason.h"
 #include "budget/budget.h"
 #include "json/merge.h"
+#include "json/stored.h"
 #include "json/writer.h"
 
 namespace coracle::apiserver {
@@ -84,6 +86,12 @@ std::string name_of(json::Node object) {
   return join({metadata["namespace"].string(), "/", metadata["name"].string()});
 }
 
+json::Node parse_spec(const api::Object& object, json::Tree& tree) {
+  const Result<json::Node> spec =
+      json::parse_stored(tree, api::skim_value(object.text(), {"spec"}));
+  return spec ? *spec : json::Node();
+}
+
 }  // namespace
 
 struct AdmissionPolicies::Policy {
@@ -91,7 +99,7 @@ struct AdmissionPolicies::Policy {
   struct Parsed {
     explicit Parsed(api::ObjectRef policy)
         : object(std::move(policy)),
-          spec(object->parse(tree)["spec"]) {}
+          spec(parse_spec(*object, tree)) {}
     const api::ObjectRef object;
     json::Tree tree;
     const json::Node spec;
@@ -101,7 +109,7 @@ struct AdmissionPolicies::Policy {
   Policy(std::shared_ptr<Parsed> policy, api::ObjectRef its_binding)
       : parsed(std::move(policy)),
         binding(std::move(its_binding)),
-        bound(binding->parse(tree)["spec"]) {}
+        bound(parse_spec(*binding, tree)) {}
 
   const std::shared_ptr<Parsed> parsed;
   const api::ObjectRef binding;
@@ -394,8 +402,7 @@ AdmissionPolicies::Policies AdmissionPolicies::read(const api::Kind& policies,
   Policies found;
   std::map<std::string, std::shared_ptr<Policy::Parsed>> by_name;
   api::for_each(store_, bindings, {}, [&](const api::ObjectRef& binding) {
-    json::Tree tree;
-    const std::string_view name = binding->parse(tree)["spec"]["policyName"].string();
+    const std::string_view name = api::skim(binding->text(), {"spec", "policyName"});
     const api::ObjectRef policy = store_.get(policies, {}, name);
     if (!policy) return;
     const api::ObjectWork work("apiserver", *policy);

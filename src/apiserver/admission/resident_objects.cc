@@ -5,6 +5,7 @@
 
 #include "api/kinds/admissionregistration/admission_policy.h"
 #include "api/kinds/admissionregistration/webhook_configuration.h"
+#include "api/skim.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/exchange.h"
 #include "base/bytes.h"
@@ -12,6 +13,20 @@
 
 namespace coracle::apiserver {
 namespace {
+
+constexpr size_t kParsedValueBytes = 32;  // about what it takes in a json::Tree
+
+// Of compact JSON. An empty list or object counts twice.
+size_t count_values(std::string_view text) {
+  size_t count = 0;
+  std::string_view ignored;
+  for (api::Skimmer skimmer(text); !skimmer.rest().empty();) {
+    const char next = skimmer.rest().front();
+    if (next == ',' || next == '[' || next == '{') ++count;
+    if (next == '"' ? !skimmer.take_string(ignored) : !skimmer.take(next)) break;
+  }
+  return count;
+}
 
 uint64_t percent_of_smallest(const budget::Budget& budget) {
   const uint64_t smallest = budget::request_bytes_max(0);
@@ -36,6 +51,13 @@ struct ResidentObjects::Group {
   uint64_t namespace_mib;  // 0: no limit of its own
   uint64_t cluster_mib;
   bool grows_with_memory;  // of this server. The limits above are those of the smallest.
+  const char* parsed_member = nullptr;  // which the server keeps as a tree
+
+  size_t size_of(std::string_view text) const {
+    if (parsed_member == nullptr) return text.size();
+    return std::max(text.size(),
+                    kParsedValueBytes * count_values(api::skim_value(text, {parsed_member})));
+  }
 };
 
 const ResidentObjects::Group* ResidentObjects::group_of(const api::Kind& kind) {
@@ -54,12 +76,14 @@ const ResidentObjects::Group* ResidentObjects::group_of(const api::Kind& kind) {
         &api::kMutatingAdmissionPolicy, &api::kMutatingAdmissionPolicyBinding},
        0,
        2,
-       true},
+       true,
+       "spec"},
       {"webhook configurations",
        {&api::kValidatingWebhookConfiguration, &api::kMutatingWebhookConfiguration},
        0,
        2,
-       true},
+       true,
+       "webhooks"},
   };
   for (const Group& group : kGroups) {
     if (std::ranges::find(group.kinds, &kind) != std::end(group.kinds)) return &group;
@@ -71,15 +95,15 @@ ResidentObjects::~ResidentObjects() {
   if (!totals_.empty()) store_.unsubscribe(*this);
 }
 
-void ResidentObjects::Totals::add(const api::Object& object) {
-  all += object.text().size();
-  by_namespace[std::string(object.ns())] += object.text().size();
+void ResidentObjects::Totals::add(std::string_view ns, size_t bytes) {
+  all += bytes;
+  by_namespace[std::string(ns)] += bytes;
 }
 
-void ResidentObjects::Totals::subtract(const api::Object& object) {
-  const auto own = by_namespace.find(object.ns());
+void ResidentObjects::Totals::subtract(std::string_view ns, size_t bytes) {
+  const auto own = by_namespace.find(ns);
   if (own == by_namespace.end()) return;
-  const size_t bytes = std::min(own->second, object.text().size());
+  bytes = std::min(own->second, bytes);
   ASSERT(own->second <= all);
   all -= bytes;
   own->second -= bytes;
@@ -91,7 +115,9 @@ ResidentObjects::Totals ResidentObjects::count(const Group& group) const {
   totals.counted_at = store_.version();
   for (const api::Kind* kind : group.kinds) {
     if (kind == nullptr) break;
-    api::for_each(store_, *kind, {}, [&](const api::ObjectRef& object) { totals.add(*object); });
+    api::for_each(store_, *kind, {}, [&](const api::ObjectRef& object) {
+      totals.add(object->ns(), group.size_of(object->text()));
+    });
   }
   return totals;
 }
@@ -99,21 +125,26 @@ ResidentObjects::Totals ResidentObjects::count(const Group& group) const {
 void ResidentObjects::on_change(const api::Change& change) {
   const auto found = totals_.find(group_of(change.after->kind()));
   if (found == totals_.end() || change.version <= found->second.counted_at) return;
-  if (change.before) found->second.subtract(*change.before);
-  if (change.type != api::ChangeType::kDeleted) found->second.add(*change.after);
+  auto& [group, totals] = *found;
+  const std::string_view ns = change.after->ns();
+  if (change.before) totals.subtract(ns, group->size_of(change.before->text()));
+  if (change.type != api::ChangeType::kDeleted)
+    totals.add(ns, group->size_of(change.after->text()));
 }
 
 Result<> ResidentObjects::admit(const Parts& parts, const Request& request) {
   constexpr uint64_t kGuaranteedBytes = 64 * 1024;  // of each namespace, whatever others have
   if (request.kind == &api::kService) TRY(check_service_ports(parts, request));
   const Group* group = group_of(*request.kind);
-  const size_t before = request.stored ? request.stored->text().size() : 0;
-  if (group == nullptr || request.effect.text.size() <= before) return {};
+  if (group == nullptr) return {};
+  const size_t before = request.stored ? group->size_of(request.stored->text()) : 0;
+  const size_t after = group->size_of(request.effect.text);
+  if (after <= before) return {};
   if (totals_.empty()) store_.subscribe(*this);
   const auto [entry, is_new] = totals_.try_emplace(group);
   if (is_new) entry->second = count(*group);
   const Totals& totals = entry->second;
-  const uint64_t added = request.effect.text.size() - before;
+  const uint64_t added = after - before;
   const auto own = totals.by_namespace.find(request.ns);
   const uint64_t of_namespace = added + (own == totals.by_namespace.end() ? 0 : own->second);
 
@@ -124,10 +155,12 @@ Result<> ResidentObjects::admit(const Parts& parts, const Request& request) {
   const auto check = [&](uint64_t used, uint64_t base_mib, const char* scope) -> Result<> {
     const uint64_t mib = base_mib * percent / 100;
     if (used <= (mib << 20) + (has_reserve ? mib << 18 : 0)) return {};
-    return forbidden(request,
-                     join({"the ", group->name,
-                           " would take too much memory: the limit for their total size is ",
-                           std::to_string(mib), " MiB for ", scope}));
+    std::string message = join({"the ", group->name,
+                                " would take too much memory: the limit for their total size is ",
+                                std::to_string(mib), " MiB for ", scope});
+    if (after > request.effect.text.size())
+      message += join({", and a value counts as ", std::to_string(kParsedValueBytes), " bytes"});
+    return forbidden(request, message);
   };
   if (!request.ns.empty()) TRY(check(of_namespace, group->namespace_mib, "a namespace"));
   if (of_namespace <= kGuaranteedBytes) return {};

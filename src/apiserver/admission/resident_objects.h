@@ -27,8 +27,8 @@ class ResidentObjects final : api::Feed {
  private:
   struct Group;
   struct Totals {
-    void add(const api::Object& object);
-    void subtract(const api::Object& object);
+    void add(std::string_view ns, size_t bytes);
+    void subtract(std::string_view ns, size_t bytes);
     uint64_t counted_at = 0;  // The feed may still deliver changes up to this version.
     size_t all = 0;
     std::map<std::string, size_t, std::less<>> by_namespace;

@@ -63,6 +63,50 @@ TEST_F(ResidentObjectsTest, PolicyBindingsHaveATotal) {
   }
 }
 
+// A list of one-letter values, or one string of the same length.
+std::string short_values(int count, bool as_one_string = false) {
+  std::string text = R"(["a)";
+  for (int i = 1; i < count; ++i)
+    text += as_one_string ? ",[{," : R"(","a)";
+  return text + R"("])";
+}
+
+TEST_F(ResidentObjectsTest, ShortValuesOfBindingsCountAsParsed) {
+  bench_.budget.request_bytes_max = budget::request_bytes_max(0);
+  const std::string bindings =
+      "/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicybindings";
+  const auto create_binding = [&](std::string_view name, const std::string& groups) {
+    return bench_.create(
+        bindings, join({R"({"metadata":{"name":")", name,
+                        R"("},"spec":{"policyName":"p","matchResources":{"resourceRules":[{)",
+                        R"("operations":["*"],"apiVersions":["*"],"resources":["*"],"apiGroups":)",
+                        groups, "}]}}}"}));
+  };
+  EXPECT_EQ(create_binding("a", short_values(40'000))->status, 201);
+  const auto refused = create_binding("b", short_values(40'000));
+  EXPECT_EQ(refused->status, 403);
+  EXPECT_TRUE(refused->message().ends_with("a value counts as 32 bytes")) << refused->message();
+  EXPECT_EQ(create_binding("c", short_values(40'000, true))->status, 201);
+  EXPECT_EQ(bench_.merge(bindings + "/a", R"({"metadata":{"labels":{"a":"b"}}})")->status, 200);
+  EXPECT_EQ(bench_.remove(bindings + "/a")->status, 200);
+  EXPECT_EQ(create_binding("b", short_values(40'000))->status, 201);
+}
+
+TEST_F(ResidentObjectsTest, ShortValuesOfWebhooksCountAsParsed) {
+  bench_.budget.request_bytes_max = budget::request_bytes_max(0);
+  const auto create_webhook = [&](int values) {
+    return bench_.create(
+        "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
+        join({R"({"metadata":{"generateName":"w"},"webhooks":[{"name":"a.example.com",)",
+              R"("admissionReviewVersions":["v1"],"sideEffects":"None",)",
+              R"("clientConfig":{"url":"https://127.0.0.1"},"rules":[{"operations":["*"],)",
+              R"("apiVersions":["*"],"resources":["*"],"apiGroups":)", short_values(values),
+              "}]}]}"}));
+  };
+  EXPECT_EQ(create_webhook(66'000)->status, 403);
+  EXPECT_EQ(create_webhook(65'000)->status, 201);
+}
+
 TEST_F(ResidentObjectsTest, AnObjectThatIsBeingDeletedGrowsOnlyIntoAReserve) {
   const std::string policies = path("default");
   for (const char* name : {"a", "b", "c"}) {
