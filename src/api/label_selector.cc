@@ -200,7 +200,9 @@ LabelSelector LabelSelector::from_object(json::Node object) {
   for (json::Node expression : object["matchExpressions"]) {
     Requirement requirement;
     requirement.key = expression["key"].string();
-    for (json::Node value : expression["values"])
+    const json::Node values = expression["values"];
+    requirement.values.reserve(values.size());
+    for (json::Node value : values)
       requirement.values.emplace_back(value.string());
     sort(requirement.values);
     const std::string_view op = expression["operator"].string();
