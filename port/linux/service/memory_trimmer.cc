@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "port/linux/service/memory_trimmer.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
+#include <vector>
 
 #include <time.h>
+#include <unistd.h>
 #ifdef __GLIBC__
 #include <malloc.h>
 #endif
+
+#include "base/bytes.h"
+#include "port/linux/disk.h"
 
 namespace coracle::port_linux {
 namespace {
@@ -22,6 +28,37 @@ Duration process_cpu_time() {
   ::clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time);
   return {static_cast<int64_t>(time.tv_sec) * 1'000'000'000 + time.tv_nsec};
 }
+
+#ifdef __GLIBC__
+void trim_heap() {
+  ::malloc_trim(0);
+}
+
+// Whether the anonymous pages exceed the allocated blocks by 4 MiB and by a quarter.
+bool has_many_free_pages() {
+#if __GLIBC_PREREQ(2, 33)
+  constexpr uint64_t kToleratedBytes = 4 << 20;
+  const Result<std::string> statm = RealDisk().read_file("/proc/self/statm", 256);
+  if (!statm) return false;
+  std::vector<uint64_t> pages;  // all, resident, resident of files, and more
+  for (const std::string_view word : split(*statm, ' '))
+    pages.push_back(parse_unsigned(word).value_or(0));
+  if (pages.size() < 3 || pages[1] < pages[2]) return false;
+  const uint64_t anonymous = (pages[1] - pages[2]) * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+  const struct mallinfo2 heap = ::mallinfo2();
+  const uint64_t allocated = heap.uordblks + heap.hblkhd;
+  return anonymous > allocated + std::max(kToleratedBytes, allocated / 4);
+#else
+  return false;
+#endif
+}
+#else  // musl's allocator returns free pages by itself
+void trim_heap() {}
+
+bool has_many_free_pages() {
+  return false;
+}
+#endif
 
 }  // namespace
 
@@ -43,18 +80,18 @@ void MemoryTrimmer::begin_interval(Duration length) {
   cpu_time_at_start_ = process_cpu_time();
 }
 
-// A busy process would soon fault the same pages in again.
+// A busy process would soon fault the same pages in again, so it keeps a few. It must not keep
+// many: the large blocks of its next request are new mappings, and add to them.
 void MemoryTrimmer::before_sleep() {
   if (loop_.now() < interval_end_) return;
   const bool is_first = std::exchange(is_first_interval_, false);  // the start is no burst
   if ((process_cpu_time() - cpu_time_at_start_) * kBusyDivisor > loop_.now() - interval_start_) {
     if (!is_first) idle_from_ = loop_.now() + kIdleAfter;
+    if (has_many_free_pages()) trim_heap();
     begin_interval(kInterval);
     return timer_->arm(interval_end_);
   }
-#ifdef __GLIBC__  // musl's allocator returns free pages by itself
-  ::malloc_trim(0);
-#endif
+  trim_heap();
   begin_interval(loop_.now() < idle_from_ ? kInterval : kIdleInterval);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Returns memory to the kernel when the process is quiet. free() returns only the top of the heap,
-// so one late allocation would keep all of a burst resident. An idle process is not woken for this.
+// Returns memory to the kernel when the process is quiet, or much of its heap is free. free()
+// returns only the top of the heap, so one late allocation would keep all of a burst resident. An
+// idle process is not woken for this.
 #pragma once
 
 #include <memory>

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <ctime>
 #include <memory>
 #include <vector>
 
@@ -29,10 +30,11 @@ bool is_mapped(const volatile void* address) {
   return entry >> 63 != 0;
 }
 
-TEST(MemoryTrimmer, ReturnsFreePagesBetweenLiveBlocks) {
-  LinuxPort port;
-  constexpr size_t kBlockBytes = 32 * 1024;
-  std::vector<std::unique_ptr<char[]>> blocks(128);
+constexpr size_t kBlockBytes = 32 * 1024;
+using Blocks = std::vector<std::unique_ptr<char[]>>;
+
+// Allocates all blocks and frees every other one. Returns an address inside each freed block.
+std::vector<const char*> fragment_heap(Blocks& blocks) {
   for (auto& block : blocks) {
     block.reset(new char[kBlockBytes]);
     std::memset(block.get(), 'x', kBlockBytes);
@@ -44,6 +46,13 @@ TEST(MemoryTrimmer, ReturnsFreePagesBetweenLiveBlocks) {
     freed.push_back(blocks[i].get() + kBlockBytes / 2);
     blocks[i].reset();
   }
+  return freed;
+}
+
+TEST(MemoryTrimmer, ReturnsFreePagesBetweenLiveBlocks) {
+  LinuxPort port;
+  Blocks blocks(128);
+  const std::vector<const char*> freed = fragment_heap(blocks);
   ASSERT_GT(std::ranges::count_if(freed, is_mapped), 48);
   port.machine.trim_memory_when_quiet();
   struct Check final : port::Alarm {  // seldom, or the process would be busy
@@ -58,6 +67,29 @@ TEST(MemoryTrimmer, ReturnsFreePagesBetweenLiveBlocks) {
   }
   EXPECT_LT(std::ranges::count_if(freed, is_mapped), 16);
   EXPECT_EQ(blocks.back()[kBlockBytes / 2], 'x');
+}
+
+TEST(MemoryTrimmer, ReturnsManyFreePagesWhileBusy) {
+  LinuxPort port;
+  Blocks blocks(1024);
+  const std::vector<const char*> freed = fragment_heap(blocks);
+  ASSERT_GT(std::ranges::count_if(freed, is_mapped), 384);
+  port.machine.trim_memory_when_quiet();
+  struct Work final : port::Alarm {
+    explicit Work(Machine& own) : machine(own) {}
+    void on_alarm(port::Timer&) override {
+      for (const clock_t end = ::clock() + CLOCKS_PER_SEC / 10; ::clock() < end;) {
+      }
+      machine.stop();
+    }
+    Machine& machine;
+  } work(port.machine);
+  const auto timer = port.clock().timer(work);
+  for (int i = 0; i < 50 && std::ranges::count_if(freed, is_mapped) >= 128; ++i) {
+    timer->arm(port.clock().now() + milliseconds(5));
+    port.machine.run();
+  }
+  EXPECT_LT(std::ranges::count_if(freed, is_mapped), 128);
 }
 
 #endif
