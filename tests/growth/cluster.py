@@ -18,6 +18,7 @@ SERVER = "172.30.0.1"
 KEPT_BYTES_MAX = 20 << 20  # the watch history, the store's cache and the daemon itself
 PATIENCE_SECONDS = int(os.environ.get("PATIENCE", "120"))  # It only ends a run that hangs; no verdict depends on speed.
 SAMPLES, SAMPLE_FRAMES = 1024, 12  # as in counters.cc
+PEAK_OFFSET = 40 + SAMPLES * SAMPLE_FRAMES * 4
 http.client._MAXHEADERS = 10_000  # Each warning is a header.
 
 Answer = collections.namedtuple("Answer", "status text")
@@ -77,6 +78,12 @@ class Daemon:
 
     def heap(self):
         return struct.unpack_from("Qq", self.counters)[1]
+
+    def take_peak(self):
+        """The largest heap since the last call."""
+        peak = struct.unpack_from("q", self.counters, PEAK_OFFSET)[0]
+        struct.pack_into("q", self.counters, PEAK_OFFSET, self.heap())
+        return peak
 
     def is_running(self):
         tasks = read(self.cgroup + "/tasks") or read(self.cgroup + "/cgroup.threads")

@@ -52,6 +52,7 @@ struct Counters {
   std::atomic<int64_t> rise;
   uint64_t samples;
   uint32_t frames[kSamples][kSampleFrames];  // a ring of call stacks, as offsets in the program
+  std::atomic<int64_t> peak;                 // of the heap; the test resets it for each case
 };
 
 Counters unshared;
@@ -91,6 +92,7 @@ void* add_block(void* block) {
   add_work(kAllocationWork);
   const int64_t heap = counters->heap += bytes;
   if (heap - counters->lowest > counters->rise) counters->rise = heap - counters->lowest;
+  if (heap > counters->peak) counters->peak = heap;
   return block;
 }
 

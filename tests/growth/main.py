@@ -74,9 +74,12 @@ def start(cluster):
 
 def run_case(cluster, case):
     try:
+        for daemon in cluster.daemons:
+            daemon.take_peak()
         result = case()
         cluster.check_released()
-        return {"result": "passed", "heap": cluster.daemons[0].heap() >> 20} | result
+        peaks = {daemon.role: daemon.take_peak() >> 20 for daemon in cluster.daemons}
+        return {"result": "passed", "heap": cluster.daemons[0].heap() >> 20, "peaks": peaks} | result
     except NotExercised as error:
         return {"result": "not exercised", "why": str(error)}
     except Failed as error:

@@ -76,7 +76,7 @@ class Subject:
             return "ephemeralcontainers"
         return "status" if field.path[0] == "status" and "status" in self.kind.subresources else ""
 
-    def create(self, sizes, repairs, query=""):
+    def create(self, sizes, repairs, query="", tries=3):
         """Returns the last answer. What a create ignores is written through its subresource."""
         subresources = sorted({self.subresource_for(field) for field in sizes} - {""})
         text = self.text(sizes, repairs)
@@ -97,7 +97,8 @@ class Subject:
                             {"spec": {"ephemeralContainers": whole["spec"]["ephemeralContainers"]}})
                     answer = self.cluster.request("PATCH", f"{url}/{subresource}{query}", json.dumps(part, separators=(",", ":")), MERGE)
             if answer.status == 404:  # It has been collected as garbage, as a Pod on an unknown node is.
-                return created
+                # A dry run must tell whether the subresource accepts the fields, whenever the collector runs.
+                return self.create(sizes, repairs, query, tries - 1) if query and tries > 1 else created
             if query or answer.status >= 300:
                 self.remove(url)
         return answer
