@@ -36,7 +36,7 @@ void trim_heap() {
 
 // Whether the anonymous pages exceed the allocated blocks by 4 MiB and by a quarter.
 bool has_many_free_pages() {
-#if __GLIBC_PREREQ(2, 33)
+#if __GLIBC_MINOR__ >= 33  // for mallinfo2()
   constexpr uint64_t kToleratedBytes = 4 << 20;
   const Result<std::string> statm = RealDisk().read_file("/proc/self/statm", 256);
   if (!statm) return false;
@@ -44,7 +44,7 @@ bool has_many_free_pages() {
   for (const std::string_view word : split(*statm, ' '))
     pages.push_back(parse_unsigned(word).value_or(0));
   if (pages.size() < 3 || pages[1] < pages[2]) return false;
-  const uint64_t anonymous = (pages[1] - pages[2]) * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+  const uint64_t anonymous = (pages[1] - pages[2]) * static_cast<uint64_t>(::getpagesize());
   const struct mallinfo2 heap = ::mallinfo2();
   const uint64_t allocated = heap.uordblks + heap.hblkhd;
   return anonymous > allocated + std::max(kToleratedBytes, allocated / 4);
