@@ -22,6 +22,12 @@ inline bool run_shell(const std::string& command) {
   return ::system(command.c_str()) == 0;
 }
 
+// A command that sends one echo request. The kernel enables new links and IPv6 addresses from work
+// queues, so the request may wait for a repeated ARP request or neighbor solicitation.
+inline std::string ping_once(const std::string& address) {
+  return "busybox ping -c1 -W9 " + address + " >/dev/null";
+}
+
 class HostTest : public ::testing::Test {
  protected:
   void SetUp() override {

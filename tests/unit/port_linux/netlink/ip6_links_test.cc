@@ -9,7 +9,6 @@
 #include <sys/mount.h>
 #include <sys/socket.h>
 
-#include "base/bytes.h"
 #include "port/linux/netlink/links.h"
 #include "port/linux/netlink/namespace.h"
 #include "port/linux/netlink/sysctl.h"
@@ -86,8 +85,7 @@ TEST_F(Ip6LinksTest, PodsSpeakBothFromTheFirstMoment) {
   ASSERT_TRUE(links_.connect_pod(both(a, "cor-a", "5")));
   ASSERT_TRUE(links_.connect_pod(both(b, "cor-b", "6")));
   for (const char* address : {"10.42.0.6", "fd42::6"})
-    EXPECT_TRUE(run_shell(inside(a, join({"busybox ping -c1 -W9 ", address, " >/dev/null"}))))
-        << address;
+    EXPECT_TRUE(run_shell(inside(a, ping_once(address)))) << address;
 }
 
 TEST_F(Ip6LinksTest, NodeGoesOnListeningToItsRouter) {
@@ -148,7 +146,7 @@ TEST_F(Ip6LinksTest, SwitchedOffElsewhereItWorksForPods) {
   ASSERT_TRUE(links_.ensure_bridge("cni-test", bridge_));
   const pid_t pod = new_pod();
   ASSERT_TRUE(links_.connect_pod(both(pod, "cor-a", "5")));
-  EXPECT_TRUE(run_shell(inside(pod, "busybox ping -c1 -W1 fd42::1 >/dev/null")));
+  EXPECT_TRUE(run_shell(inside(pod, ping_once("fd42::1"))));
 }
 
 // A child plays the kernel without IPv6: it sees none of its switches.

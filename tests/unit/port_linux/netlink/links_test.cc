@@ -25,10 +25,10 @@ TEST_P(LinksTest, PodsReachTheGatewayAndEachOther) {
   auto connected = links_.connect_pod(pod_link(a, "cor-a", "10.42.0.5/24"));
   ASSERT_TRUE(connected) << connected.error().message;
   ASSERT_TRUE(links_.connect_pod(pod_link(b, "cor-b", "10.42.0.6/24")));
-  EXPECT_TRUE(run(inside(a, "busybox ping -c1 -W2 10.42.0.1 >/dev/null")));
-  EXPECT_TRUE(run(inside(a, "busybox ping -c1 -W2 10.42.0.6 >/dev/null")));
-  EXPECT_TRUE(run("busybox ping -c1 -W2 10.42.0.6 >/dev/null"));
-  EXPECT_TRUE(run(inside(a, "busybox ping -c1 -W2 127.0.0.1 >/dev/null"))) << "lo is up";
+  EXPECT_TRUE(run(inside(a, ping_once("10.42.0.1"))));
+  EXPECT_TRUE(run(inside(a, ping_once("10.42.0.6"))));
+  EXPECT_TRUE(run(ping_once("10.42.0.6")));
+  EXPECT_TRUE(run(inside(a, ping_once("127.0.0.1")))) << "lo is up";
   EXPECT_TRUE(run("bridge -d link show dev cor-a | grep -q 'hairpin on'"));
   EXPECT_EQ(*links_.links_with_prefix("cor-"), (std::vector<std::string>{"cor-a", "cor-b"}));
 }
@@ -41,7 +41,7 @@ TEST_P(LinksTest, EverythingMayBeAskedTwice) {
     ASSERT_TRUE(connected) << connected.error().message;
     ASSERT_TRUE(links_.ensure_route(cidr("10.43.0.0/16"), "cni-test"));
   }
-  EXPECT_TRUE(run(inside(pod, "busybox ping -c1 -W2 10.42.0.1 >/dev/null")));
+  EXPECT_TRUE(run(inside(pod, ping_once("10.42.0.1"))));
   EXPECT_TRUE(run("ip route show 10.43.0.0/16 | grep -q 'dev cni-test'"));
   for (int i = 0; i < 2; i++) {
     EXPECT_TRUE(links_.remove_route(cidr("10.43.0.0/16")));
@@ -58,7 +58,7 @@ TEST_P(LinksTest, StaleLinkOfAnEarlierPodIsReplaced) {
   const pid_t fresh = new_pod();
   ASSERT_TRUE(links_.connect_pod(pod_link(old, "cor-a", "10.42.0.5/24")));
   ASSERT_TRUE(links_.connect_pod(pod_link(fresh, "cor-a", "10.42.0.6/24")));
-  EXPECT_TRUE(run(inside(fresh, "busybox ping -c1 -W2 10.42.0.1 >/dev/null")));
+  EXPECT_TRUE(run(inside(fresh, ping_once("10.42.0.1"))));
 }
 
 TEST_P(LinksTest, ErrorsNameWhatIsMissing) {
