@@ -13,7 +13,6 @@ namespace coracle::cli {
 namespace {
 
 constexpr size_t kReplicaPollsMax = 300;  // one each second
-constexpr size_t kUpdateAttemptsMax = 10;
 
 Result<api::ReplicationRecord> record_of(const Claim& claim) {
   std::optional<api::ReplicationRecord> record = api::replication_of(claim.volume());
@@ -137,7 +136,7 @@ Result<> retry_on_conflict(Result<> (*update)(VolumeApi&, Claim&, const Config&)
                            const Config& config) {
   for (size_t attempt = 1;; ++attempt) {
     Result<> updated = update(api, claim, config);
-    if (updated || api.session().status() != 409 || attempt == kUpdateAttemptsMax) return updated;
+    if (updated || !api.should_retry(attempt)) return updated;
     TRY(claim.reload_with_nodes());
   }
 }

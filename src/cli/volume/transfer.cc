@@ -23,7 +23,7 @@ Result<> Transfer::begin(api::TransferKind kind, std::string_view to) {
   api_.machine().random().fill(id, sizeof id);
   const api::VolumeTransfer wanted{kind, api::TransferPhase::kCopying, hex({id, sizeof id}),
                                    std::string(claim_.node_name()), std::string(to)};
-  while (true) {
+  for (size_t attempt = 1;; ++attempt) {
     TRY(api_.get_volume(volume_name_, volume_));
     const api::VolumeTransfer other = api::transfer_of(volume_.root);
     if (!json::equal(volume_.root["spec"], claim_.volume()["spec"]))
@@ -35,7 +35,7 @@ Result<> Transfer::begin(api::TransferKind kind, std::string_view to) {
     if (lock && !other.needs_target()) return refused({"the volume is locked: ", lock.string()});
     state_ = wanted;
     Result<> recorded = api_.record(volume_.root, state_);
-    if (recorded || api_.session().status() != 409) return recorded;
+    if (recorded || !api_.should_retry(attempt)) return recorded;
   }
 }
 
@@ -89,14 +89,14 @@ Result<> Transfer::wait_until_completed() {
 }
 
 Result<> Transfer::cancel(std::string_view reason) {
-  while (true) {
+  for (size_t attempt = 1;; ++attempt) {
     TRY(refresh());
     if (!state_.can_be_cancelled())
       return refused({"the claim has already switched to node ", state_.to});
     state_.phase = api::TransferPhase::kFailed;
     state_.error = reason;
     Result<> recorded = api_.record(volume_.root, state_);
-    if (recorded || api_.session().status() != 409) return recorded;
+    if (recorded || !api_.should_retry(attempt)) return recorded;
   }
 }
 

@@ -76,4 +76,9 @@ Result<> VolumeApi::record(json::Node volume, const api::VolumeTransfer& transfe
   return patch(volume_path(object_name(volume)), tree.root());
 }
 
+bool VolumeApi::should_retry(size_t attempt) const {
+  constexpr size_t kUpdateAttemptsMax = 10;
+  return session_.status() == 409 && attempt < kUpdateAttemptsMax;
+}
+
 }  // namespace coracle::cli

@@ -39,6 +39,8 @@ class VolumeApi {
   Result<> patch(const std::string& path, json::Node merge_patch);
   // It fails with status 409 if the volume has changed since it was read.
   Result<> record(json::Node volume, const api::VolumeTransfer& transfer);
+  // After a failed update: whether it met a conflict and has attempts left. The first attempt is 1.
+  bool should_retry(size_t attempt) const;
 
  private:
   port_linux::Machine& machine_;

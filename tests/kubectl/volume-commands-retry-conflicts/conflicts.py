@@ -18,8 +18,8 @@ ANNOTATION = "coracle.io/replication"
 class Cluster:
     """Only node a has a current replica, and it is down. Another writer precedes each of the first `conflicts` patches."""
 
-    def __init__(self, conflicts, node_returns):
-        self.conflicts, self.node_returns = conflicts, node_returns
+    def __init__(self, conflicts, node_returns, transfer):
+        self.conflicts, self.node_returns, self.transfer = conflicts, node_returns, transfer
         self.version = 10
         self.ready = {"a": False, "b": True, "c": True}
         self.record = {"format": 1, "index": 0, "revision": 0, "replicas": [
@@ -33,6 +33,8 @@ class Cluster:
             return 200, {"spec": {"volumeName": "volume"}, "status": {"phase": "Bound"}}
         if "/persistentvolumes/" in path:
             metadata = {"name": "volume", "resourceVersion": str(self.version), "annotations": {ANNOTATION: json.dumps(self.record)}}
+            if self.transfer:
+                metadata["annotations"]["coracle.io/transfer"] = json.dumps(self.transfer)
             return 200, {"metadata": metadata, "spec": {"csi": {"driver": "replicated.coracle.io"}}}
         if path == "/api/v1/nodes":
             return 200, {"items": [
@@ -79,9 +81,9 @@ kubeconfig.parent.mkdir(exist_ok=True)
 kubeconfig.write_text(re.sub(r'https://[^\s"]+', f"https://127.0.0.1:{server.server_port}", Path(KUBECONFIG).read_text()))
 
 
-def run(command, expected_output, conflicts, node_returns=False):
+def run(command, expected_output, conflicts, node_returns=False, transfer=None):
     """Returns the record that the command wrote."""
-    server.cluster = Cluster(conflicts, node_returns)
+    server.cluster = Cluster(conflicts, node_returns, transfer)
     on_device = ["--data-dir", kubeconfig.parent]  # With --kubeconfig, it would ask a server to run the command.
     result = subprocess.run([CORACLE, "volume", *command.split(), "--force", *on_device], capture_output=True, text=True)
     assert expected_output in result.stdout + result.stderr, result
@@ -94,3 +96,5 @@ record = run("move data --to b", "is now the current one", conflicts=2)
 assert record["revision"] == 2 and [replica["current"] for replica in record["replicas"]] == [False, True], record
 assert run("move data --to b", "follows its Pod", conflicts=1, node_returns=True) is None, "the writes of node a were given up"
 assert run("move data --to b", "has been modified", conflicts=100) is None
+moving = {"kind": "Move", "phase": "Copying", "id": "01", "from": "b", "to": "c"}
+assert run("move data --to b", "has been modified", conflicts=100, transfer=moving) is None
