@@ -158,7 +158,7 @@ Result<> ResidentObjects::admit(const Parts& parts, const Request& request) {
     std::string message = join({"the ", group->name,
                                 " would take too much memory: the limit for their total size is ",
                                 std::to_string(mib), " MiB for ", scope});
-    if (after > request.effect.text.size())
+    if (group->parsed_member != nullptr)
       message += join({", and a value counts as ", std::to_string(kParsedValueBytes), " bytes"});
     return forbidden(request, message);
   };

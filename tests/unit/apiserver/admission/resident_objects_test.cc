@@ -94,17 +94,19 @@ TEST_F(ResidentObjectsTest, ShortValuesOfBindingsCountAsParsed) {
 
 TEST_F(ResidentObjectsTest, ShortValuesOfWebhooksCountAsParsed) {
   bench_.budget.request_bytes_max = budget::request_bytes_max(0);
-  const auto create_webhook = [&](int values) {
+  const auto create_webhook = [&](int values, bool as_one_string = false) {
     return bench_.create(
         "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
         join({R"({"metadata":{"generateName":"w"},"webhooks":[{"name":"a.example.com",)",
               R"("admissionReviewVersions":["v1"],"sideEffects":"None",)",
               R"("clientConfig":{"url":"https://127.0.0.1"},"rules":[{"operations":["*"],)",
-              R"("apiVersions":["*"],"resources":["*"],"apiGroups":)", short_values(values),
-              "}]}]}"}));
+              R"("apiVersions":["*"],"resources":["*"],"apiGroups":)",
+              short_values(values, as_one_string), "}]}]}"}));
   };
   EXPECT_EQ(create_webhook(66'000)->status, 403);
   EXPECT_EQ(create_webhook(65'000)->status, 201);
+  const auto sparse = create_webhook(10'000, true);
+  EXPECT_TRUE(sparse->message().ends_with("a value counts as 32 bytes")) << sparse->message();
 }
 
 TEST_F(ResidentObjectsTest, AnObjectThatIsBeingDeletedGrowsOnlyIntoAReserve) {
