@@ -109,6 +109,15 @@ json::Node Object::parse(json::Tree& tree) const {
   return *root;
 }
 
+json::Node parse_part(const Object& object,
+                      std::initializer_list<std::string_view> path,
+                      json::Tree& tree) {
+  const std::string_view text = skim_value(object.text(), path);
+  if (text.empty()) return {};
+  const Result<json::Node> value = json::parse_stored(tree, text);
+  return value ? *value : json::Node();
+}
+
 Result<ObjectRef> make_object(const Kind& kind, std::string text, uint64_t version) {
   ObjectRef reference;
   Object* object = new Object();

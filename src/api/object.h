@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -85,6 +86,10 @@ std::string normal_text(const Kind& kind, json::Node object);
 Result<ObjectRef> seal(const Kind& kind, json::Node object, uint64_t version);
 
 std::string_view node_of(const Object& pod);  // spec.nodeName
+// Parses only the value at a path; a null Node if there is none.
+json::Node parse_part(const Object& object,
+                      std::initializer_list<std::string_view> path,
+                      json::Tree& tree);
 
 // Appends `text` (normal form) with resourceVersion spliced in.
 void splice_version(std::string& out, std::string_view text, uint64_t version);

@@ -11,7 +11,6 @@
 #include "controllers/controller.h"
 #include "controllers/owners.h"
 #include "controllers/rows.h"
-#include "controllers/skim.h"
 #include "controllers/summary.h"
 
 namespace coracle::controllers {
@@ -39,14 +38,14 @@ std::vector<api::LabelSelector> selectors_of(const api::Object& role) {
   std::vector<api::LabelSelector> selectors;
   json::Tree tree;
   for (const json::Node selector :
-       parse_part(role, {"aggregationRule", "clusterRoleSelectors"}, tree))
+       api::parse_part(role, {"aggregationRule", "clusterRoleSelectors"}, tree))
     selectors.push_back(api::LabelSelector::from_object(selector));
   return selectors;
 }
 
 bool is_selected(const std::vector<api::LabelSelector>& selectors, const api::Object& role) {
   json::Tree tree;
-  const json::Node labels = parse_part(role, {"metadata", "labels"}, tree);
+  const json::Node labels = api::parse_part(role, {"metadata", "labels"}, tree);
   return std::ranges::any_of(
       selectors, [&](const api::LabelSelector& selector) { return selector.matches(labels); });
 }

@@ -7,7 +7,6 @@
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/search.h"
-#include "json/stored.h"
 
 namespace coracle::controllers {
 
@@ -54,18 +53,9 @@ bool has_same_labels(const api::Object& before, const api::Object& after) {
   return part(before, {"metadata", "labels"}) == part(after, {"metadata", "labels"});
 }
 
-json::Node parse_part(const api::Object& object,
-                      std::initializer_list<std::string_view> path,
-                      json::Tree& tree) {
-  const std::string_view text = api::skim_value(object.text(), path);
-  if (text.empty()) return {};
-  const Result<json::Node> value = json::parse_stored(tree, text);
-  return value ? *value : json::Node();
-}
-
 bool matches_labels(const api::LabelSelector& selector, const api::Object& object) {
   json::Tree tree;
-  return selector.matches(parse_part(object, {"metadata", "labels"}, tree));
+  return selector.matches(api::parse_part(object, {"metadata", "labels"}, tree));
 }
 
 bool is_news_of_pod(const api::Change& change) {

@@ -12,10 +12,6 @@ namespace coracle::controllers {
 
 // The object with its metadata only.
 json::Node parse_head(const api::Object& object, json::Tree& tree);
-// The value at a path; a null Node if there is none.
-json::Node parse_part(const api::Object& object,
-                      std::initializer_list<std::string_view> path,
-                      json::Tree& tree);
 bool has_same_owners(const api::Object& before, const api::Object& after);
 bool has_same_labels(const api::Object& before, const api::Object& after);
 bool matches_labels(const api::LabelSelector& selector, const api::Object& object);

@@ -23,7 +23,6 @@
 #include "base/error_reason.h"
 #include "budget/budget.h"
 #include "json/merge.h"
-#include "json/stored.h"
 #include "json/writer.h"
 
 namespace coracle::apiserver {
@@ -86,12 +85,6 @@ std::string name_of(json::Node object) {
   return join({metadata["namespace"].string(), "/", metadata["name"].string()});
 }
 
-json::Node parse_spec(const api::Object& object, json::Tree& tree) {
-  const Result<json::Node> spec =
-      json::parse_stored(tree, api::skim_value(object.text(), {"spec"}));
-  return spec ? *spec : json::Node();
-}
-
 }  // namespace
 
 struct AdmissionPolicies::Policy {
@@ -99,7 +92,7 @@ struct AdmissionPolicies::Policy {
   struct Parsed {
     explicit Parsed(api::ObjectRef policy)
         : object(std::move(policy)),
-          spec(parse_spec(*object, tree)) {}
+          spec(api::parse_part(*object, {"spec"}, tree)) {}
     const api::ObjectRef object;
     json::Tree tree;
     const json::Node spec;
@@ -109,7 +102,7 @@ struct AdmissionPolicies::Policy {
   Policy(std::shared_ptr<Parsed> policy, api::ObjectRef its_binding)
       : parsed(std::move(policy)),
         binding(std::move(its_binding)),
-        bound(parse_spec(*binding, tree)) {}
+        bound(api::parse_part(*binding, {"spec"}, tree)) {}
 
   const std::shared_ptr<Parsed> parsed;
   const api::ObjectRef binding;

@@ -5,7 +5,6 @@
 
 #include "api/kinds/admissionregistration/webhook_configuration.h"
 #include "api/schema/processing.h"
-#include "api/skim.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/admission/admission_review.h"
 #include "apiserver/admission/admission_variables.h"
@@ -20,7 +19,6 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/metrics.h"
-#include "json/stored.h"
 
 namespace coracle::apiserver {
 
@@ -35,19 +33,13 @@ constinit metrics::Family webhook_failures(
      "apiserver_admission_webhook_rejection_count",
      "Requests that were refused because a webhook call failed.", "error_type,name,type"});
 
-json::Node parse_webhooks(const api::Object& configuration, json::Tree& tree) {
-  const Result<json::Node> list =
-      json::parse_stored(tree, api::skim_value(configuration.text(), {"webhooks"}));
-  return list ? *list : json::Node();
-}
-
 }  // namespace
 
 struct Webhooks::Configuration {
   explicit Configuration(const api::Object& object)
       : name(object.name()),
         version(object.version()),
-        webhooks(parse_webhooks(object, tree)) {}
+        webhooks(api::parse_part(object, {"webhooks"}, tree)) {}
   const std::string name;
   const uint64_t version;
   json::Tree tree;

@@ -11,7 +11,6 @@
 #include "base/time_zone.h"
 #include "controllers/census.h"
 #include "controllers/node_state.h"
-#include "controllers/skim.h"
 
 namespace coracle::controllers {
 namespace {
@@ -80,7 +79,7 @@ void read_fleet_node(const Now& now,
                      const std::vector<PlanSelectors>& plans,
                      FleetNode& node) {
   json::Tree tree;
-  const json::Node labels = parse_part(object, {"metadata", "labels"}, tree);
+  const json::Node labels = api::parse_part(object, {"metadata", "labels"}, tree);
   node.name = object.name();
   for (const PlanSelectors& plan : plans) {
     node.selection += !plan.nodes.matches(labels)   ? FleetNode::kUnselected
