@@ -6,6 +6,7 @@
 
 #include <arpa/inet.h>
 #include <linux/netfilter/nf_conntrack_common.h>
+#include <linux/netfilter/nf_conntrack_tcp.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
 #include <netinet/in.h>
@@ -20,8 +21,9 @@ namespace coracle::port_linux {
 namespace {
 
 constexpr uint16_t kGet = (NFNL_SUBSYS_CTNETLINK << 8) | IPCTNL_MSG_CT_GET;
+constexpr uint16_t kUpdate = (NFNL_SUBSYS_CTNETLINK << 8) | IPCTNL_MSG_CT_NEW;
 constexpr uint16_t kDelete = (NFNL_SUBSYS_CTNETLINK << 8) | IPCTNL_MSG_CT_DELETE;
-constexpr size_t kStaleMax = 65'536;  // per flush; what is more ends by its own timeout
+constexpr size_t kFlowsMax = 65'536;  // per search; what is more ends by its own timeout
 
 struct Nested {
   std::array<const nlattr*, 32> at{};
@@ -44,16 +46,20 @@ struct Nested {
   }
 };
 
-struct Search {
-  const port::Ruleset& ruleset;
-  std::vector<std::string> stale;  // original tuples as the kernel wrote them
-};
-
 struct Flow {
   uint8_t protocol = 0;
-  bool led = false;       // translated on its way
+  bool led = false;  // translated on its way
+  Ip client;
   port::VirtualPort to;   // as the client sees it
   port::Backend answers;  // who the kernel expects to answer
+};
+
+using FlowFilter = bool (*)(const port::Ruleset&, const Flow&);
+
+struct Search {
+  const port::Ruleset& ruleset;
+  FlowFilter filter;
+  std::vector<std::string> found;  // original tuples as the kernel wrote them
 };
 
 Flow flow_of(const nlattr* original, const nlattr* reply, const nlattr* status) {
@@ -67,6 +73,7 @@ Flow flow_of(const nlattr* original, const nlattr* reply, const nlattr* status) 
   Flow flow;
   if (number != nullptr) flow.protocol = mnl_attr_get_u8(number);
   flow.led = status == nullptr || (ntohl(mnl_attr_get_u32(status)) & IPS_NAT_MASK) != 0;
+  flow.client = there_ip.ip(CTA_IP_V4_SRC, CTA_IP_V6_SRC);
   flow.to = {there_ip.ip(CTA_IP_V4_DST, CTA_IP_V6_DST), static_cast<port::Transport>(flow.protocol),
              there_proto.port(CTA_PROTO_DST_PORT)};
   flow.answers = {back_ip.ip(CTA_IP_V4_SRC, CTA_IP_V6_SRC), back_proto.port(CTA_PROTO_SRC_PORT)};
@@ -102,6 +109,11 @@ bool is_stale(const port::Ruleset& ruleset, const Flow& flow) {
   return service != nullptr ? !leads_there(*service) : flow.led;
 }
 
+bool is_tcp_of_pod(const port::Ruleset& ruleset, const Flow& flow) {
+  return flow.protocol == IPPROTO_TCP &&
+         (ruleset.is_pod_address(flow.client) || ruleset.is_pod_address(flow.answers.address));
+}
+
 int take_flow(const nlmsghdr* header, void* data) {
   Search& search = *static_cast<Search*>(data);
   std::array<const nlattr*, 64> at{};
@@ -112,31 +124,54 @@ int take_flow(const nlmsghdr* header, void* data) {
   };
   mnl_attr_parse(header, sizeof(nfgenmsg), take, &at);
   const nlattr* original = at[CTA_TUPLE_ORIG];
-  if (original == nullptr || search.stale.size() == kStaleMax) return MNL_CB_OK;
+  if (original == nullptr || search.found.size() == kFlowsMax) return MNL_CB_OK;
   const Flow flow = flow_of(original, at[CTA_TUPLE_REPLY], at[CTA_STATUS]);
-  if (!is_stale(search.ruleset, flow)) return MNL_CB_OK;
-  search.stale.emplace_back(static_cast<const char*>(mnl_attr_get_payload(original)),
+  if (!search.filter(search.ruleset, flow)) return MNL_CB_OK;
+  search.found.emplace_back(static_cast<const char*>(mnl_attr_get_payload(original)),
                             mnl_attr_get_payload_len(original));
   return MNL_CB_OK;
+}
+
+void put_liberal_flags(nlmsghdr* message) {
+  const nf_ct_tcp_flags liberal{IP_CT_TCP_FLAG_BE_LIBERAL, IP_CT_TCP_FLAG_BE_LIBERAL};
+  nlattr* const info = mnl_attr_nest_start(message, CTA_PROTOINFO);
+  nlattr* const tcp = mnl_attr_nest_start(message, CTA_PROTOINFO_TCP);
+  mnl_attr_put(message, CTA_PROTOINFO_TCP_FLAGS_ORIGINAL, sizeof liberal, &liberal);
+  mnl_attr_put(message, CTA_PROTOINFO_TCP_FLAGS_REPLY, sizeof liberal, &liberal);
+  mnl_attr_nest_end(message, tcp);
+  mnl_attr_nest_end(message, info);
+}
+
+// Sends a message of this type for each matching flow, and returns their number.
+Result<size_t> change_flows(const port::Ruleset& ruleset,
+                            FlowFilter filter,
+                            uint16_t type,
+                            void (*put_attributes)(nlmsghdr*)) {
+  const uint8_t family = family_of(ruleset.service_cidr).number;
+  Netlink netlink = TRY(Netlink::open(NETLINK_NETFILTER));
+  Message list(kGet, NLM_F_DUMP);
+  list.extra<nfgenmsg>().nfgen_family = family;
+  Search search{ruleset, filter, {}};
+  TRY(netlink.dump(list, take_flow, &search, "list conntrack entries"));
+  for (const std::string& tuple : search.found) {
+    Message message(type, 0);
+    message.extra<nfgenmsg>().nfgen_family = family;
+    mnl_attr_put(message.get(), CTA_TUPLE_ORIG | NLA_F_NESTED, tuple.size(), tuple.data());
+    if (put_attributes != nullptr) put_attributes(message.get());
+    Result<> changed = netlink.talk(message, "change a conntrack entry");
+    if (!changed && changed.error().code != Code::kNotFound) return changed.error();
+  }
+  return search.found.size();
 }
 
 }  // namespace
 
 Result<size_t> flush_stale_flows(const port::Ruleset& ruleset) {
-  const uint8_t family = family_of(ruleset.service_cidr).number;
-  Netlink netlink = TRY(Netlink::open(NETLINK_NETFILTER));
-  Message list(kGet, NLM_F_DUMP);
-  list.extra<nfgenmsg>().nfgen_family = family;
-  Search search{ruleset, {}};
-  TRY(netlink.dump(list, take_flow, &search, "list conntrack entries"));
-  for (const std::string& tuple : search.stale) {
-    Message message(kDelete, 0);
-    message.extra<nfgenmsg>().nfgen_family = family;
-    mnl_attr_put(message.get(), CTA_TUPLE_ORIG | NLA_F_NESTED, tuple.size(), tuple.data());
-    Result<> deleted = netlink.talk(message, "delete a conntrack entry");
-    if (!deleted && deleted.error().code != Code::kNotFound) return deleted.error();
-  }
-  return search.stale.size();
+  return change_flows(ruleset, is_stale, kDelete, nullptr);
+}
+
+Result<size_t> relax_window_checks(const port::Ruleset& ruleset) {
+  return change_flows(ruleset, is_tcp_of_pod, kUpdate, put_liberal_flags);
 }
 
 uint64_t flows_for(uint64_t memory_bytes) {

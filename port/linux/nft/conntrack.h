@@ -13,6 +13,12 @@ namespace coracle::port_linux {
 // never touched. Returns how many it deleted.
 Result<size_t> flush_stale_flows(const port::Ruleset& ruleset);
 
+// The kernel tracks nothing while no table needs it, as after `nft flush ruleset`. If it then
+// resumes a connection at a retransmission, all acknowledgments count as invalid for good, and are
+// dropped. This makes it treat the Pods' existing TCP connections like those whose start it has not
+// seen. Returns their number.
+Result<size_t> relax_window_checks(const port::Ruleset& ruleset);
+
 // How many flows may use up 1/32 of the memory, up to what kube-proxy asks for on any machine.
 uint64_t flows_for(uint64_t memory_bytes);
 // Lets the kernel track that many: by itself it takes 4,096 on a device with 512 MiB, and then

@@ -156,6 +156,8 @@ Result<> NftTable::apply_all(const port::Ruleset& ruleset) {
     allow_flows();  // not before: only a table that asks for it loads what tracks them
     set_flow_timeouts();
   }
+  // flush() reports a kernel without connection tracking by netlink.
+  if (!is_intact) static_cast<void>(relax_window_checks(ruleset));
   flush(ruleset, leftovers);
   return admit_loopback(ruleset).with("allow Service traffic from loopback addresses");
 }
