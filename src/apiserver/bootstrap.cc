@@ -8,6 +8,7 @@
 #include "api/discovery/resources.h"
 #include "api/network/attachments.h"
 #include "api/ports.h"
+#include "apiserver/admission/reviewed_object.h"
 #include "apiserver/auth/rbac_defaults.h"
 #include "apiserver/extension/aggregation.h"
 #include "apiserver/pages.h"
@@ -140,6 +141,8 @@ class Bootstrap::Write final : public Exchange {
     const bool is_expected = there || error.code == Code::kConflict;  // another server was first
     if (!is_expected && std::exchange(step.logged_error, error.message) != error.message)
       log_api_error("apiserver: cannot create a bootstrap object", error);
+    step.is_refused =
+        !is_expected && error.code != Code::kUnavailable && error.code != Code::kTimeout;
     owner_.written(*this, there);
   }
   void close() override {}
@@ -183,6 +186,7 @@ void Bootstrap::on_change(const api::Change& change) {
 }
 
 void Bootstrap::add_steps() {
+  refusal_backoff_.reset();
   // Only in a new cluster: later their absence is the owner's choice. They are written before
   // kube-system, which cannot be deleted.
   if (parts_.store.lacks(api::kNamespace, {}, "kube-system")) {
@@ -284,10 +288,13 @@ void Bootstrap::written(Write& write, bool good) {
   --running_;
   failed_ = failed_ || !good;
   if (running_ > 0) return;
-  // A policy, a webhook or a full store may refuse the definition. The server is ready without it.
-  const bool is_usable = steps_.size() == 1 && steps_[0].name == api::kAttachmentCrdName;
+  // A full store may refuse the definition, and a policy or a webhook any object. The server is
+  // ready without them, since it may be needed to start that webhook.
+  const bool is_usable = !steps_.empty() && std::ranges::all_of(steps_, [this](const Step& step) {
+    return step.name == api::kAttachmentCrdName || (step.is_refused && has_reviewers(parts_));
+  });
   if (is_usable) parts_.pages.set_ready(true);
-  const Duration pause = is_usable ? definition_backoff_.next() : seconds(1);
+  const Duration pause = is_usable ? refusal_backoff_.next() : seconds(1);
   timer_->arm(parts_.clock.now() + (failed_ ? pause : Duration{}));
   failed_ = false;
 }

@@ -23,7 +23,7 @@ class Bootstrap final : port::Alarm, api::Feed {
   Bootstrap(const Bootstrap&) = delete;
   Bootstrap& operator=(const Bootstrap&) = delete;
 
-  // Sets pages.ready when all is stored. Tried again every second while the store refuses.
+  // Sets pages.ready when all is stored that admission allows. Failed writes are repeated.
   void start();
 
  private:
@@ -36,6 +36,7 @@ class Bootstrap final : port::Alarm, api::Feed {
     bool update;                  // replace what is there; else leave it
     std::string reconciled = {};  // of a role or binding that is there and lacks something
     std::string logged_error = {};
+    bool is_refused = false;  // at the last attempt, and not for lack of a quorum
   };
   void add_steps();
   void add_extension_steps();
@@ -52,7 +53,7 @@ class Bootstrap final : port::Alarm, api::Feed {
   std::vector<std::unique_ptr<Write>> writes_;
   size_t running_ = 0;
   bool failed_ = false;
-  Backoff definition_backoff_{seconds(1), minutes(10)};
+  Backoff refusal_backoff_{seconds(1), minutes(10)};
 };
 
 }  // namespace coracle::apiserver
