@@ -34,6 +34,7 @@ class Sweep final : public Stream {
  private:
   class One;
   Result<> begin();
+  Result<> open_rows();
   Result<> fill();
   void remove(const store::Rows::Row& row);
   void done(const One& one, const Error* why);
@@ -45,6 +46,7 @@ class Sweep final : public Stream {
   const Selection selection_;
   std::unique_ptr<ShownRows> rows_;  // a field selector speaks of the version that was asked for
   uint64_t version_ = 0;             // before the first was deleted
+  std::string last_key_;             // that was read
   std::vector<std::unique_ptr<One>> in_flight_;
   size_t in_flight_bytes_ = 0;
   bool filling_ = false;
@@ -75,14 +77,19 @@ void Sweep::go() {
 }
 
 Result<> Sweep::begin() {
+  TRY(open_rows());
+  version_ = rows_->version();
+  return fill();
+}
+
+Result<> Sweep::open_rows() {
   const Request& request = exchange_.request;
   std::string prefix = api::storage_prefix(*request.kind);
   if (!request.ns.empty()) prefix += request.ns + "/";
-  std::unique_ptr<store::Rows> stored = TRY(parts_.store.rows(prefix, {}, 0));
+  std::unique_ptr<store::Rows> stored = TRY(parts_.store.rows(prefix, last_key_, 0));
   rows_ = std::make_unique<ShownRows>(parts_, *request.kind, std::move(stored), *this,
                                       exchange_.response());
-  version_ = rows_->version();
-  return fill();
+  return {};
 }
 
 Result<> Sweep::fill() {
@@ -94,12 +101,14 @@ Result<> Sweep::fill() {
     const Result<ShownRows::Read> read = rows_->next(row);
     if (read && *read == ShownRows::Read::kWait) break;
     if (!read) {
-      result = read.error();
       rows_.reset();
+      // The deletes themselves can exceed the history. The rest is then read as it is now.
+      result = read.error().code == Code::kExpired ? open_rows() : read.error();
     } else if (*read == ShownRows::Read::kEnd) {
       rows_.reset();
-    } else if (selection_.matches(row.text)) {
-      remove(row);
+    } else {
+      last_key_ = row.key;
+      if (selection_.matches(row.text)) remove(row);
     }
   }
   filling_ = false;

@@ -106,6 +106,19 @@ TEST(LargeObjects, OneThatIsTooLargeToChangeCanBeFinalized) {
   EXPECT_EQ(bench.get(path)->status, 404);
 }
 
+TEST(LargeObjects, ACollectionThatExceedsTheWatchHistoryIsDeletedWhole) {
+  Bench bench;
+  constexpr std::string_view kRevisions = "/apis/apps/v1/namespaces/default/controllerrevisions";
+  for (const char* name : {"a", "b", "c", "d"}) {
+    bench.create(kRevisions, join({R"({"metadata":{"name":")", name, R"("},"data":{"a":")",
+                                   std::string(1'500'000, 'x'), "\"}}"}));
+  }
+  EXPECT_EQ(bench.remove(join({kRevisions, "?fieldSelector=metadata.name!%3Dc"}))->status, 200);
+  EXPECT_EQ(bench.get(join({kRevisions, "/c"}))->status, 200);
+  for (const char* name : {"/a", "/b", "/d"})
+    EXPECT_EQ(bench.get(join({kRevisions, name}))->status, 404) << name;
+}
+
 TEST(LargeObjects, EscapesDoNotCountAgainstTheSize) {
   Bench bench;
   std::string sent;
