@@ -22,6 +22,7 @@ namespace {
 constexpr Duration kLookAgain = seconds(60);
 constexpr Duration kClockSlack = minutes(10);  // by more, one of two clocks was wrong
 constexpr int64_t kTooMany = 100;              // missed times that a person should hear of
+constexpr size_t kMissingJobEventsMax = 16;    // A client can write any number into the status.
 constexpr std::string_view kScheduledAt = "batch.kubernetes.io/cronjob-scheduled-timestamp";
 
 class Cron {
@@ -93,7 +94,8 @@ void Cron::find_jobs() {
     const bool there = std::ranges::any_of(
         jobs_, [&](const Parsed& job) { return job.ref->uid() == reference["uid"].string(); });
     if (there) continue;
-    tell(false, "MissingJob", join({"Active job went missing: ", reference["name"].string()}));
+    if (plan_.notes.size() < kMissingJobEventsMax)
+      tell(false, "MissingJob", join({"Active job went missing: ", reference["name"].string()}));
     status_["active"].remove_child(reference);
   }
   for (const Parsed& job : jobs_)
