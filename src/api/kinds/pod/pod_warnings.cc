@@ -49,6 +49,8 @@ constexpr Deprecated kAnnotations[] = {
 };
 
 void add(std::string& out, std::initializer_list<std::string_view> words) {
+  constexpr size_t kTextBytesMax = 64 * 1024;  // far more than a response carries
+  if (out.size() > kTextBytesMax) return;
   if (!out.empty()) out += '\n';
   out += join(words);
 }
@@ -111,8 +113,10 @@ void warn_if_said(Ports& seen, const std::string& what, const std::string& at, s
 
 // Services and probes find the first of a name, and of two equal ones merge patches keep one.
 void warn_of_ports(json::Node ports, std::string_view path, Ports& seen, std::string& out) {
+  constexpr size_t kComparedMax = 4096;  // Each takes more memory here than in the Pod.
   size_t index = 0;
   for (const json::Node port : ports) {
+    if (seen.size() >= kComparedMax) return;
     const std::string at = item(path, index++);
     std::string number = json::write(port["containerPort"]);
     number += port["protocol"].string();
