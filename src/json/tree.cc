@@ -259,9 +259,13 @@ void Node::clear() const {
 Tree::Tree() = default;
 Tree::~Tree() = default;
 
-Result<Node> Tree::parse(std::string_view text, ParseNotes* notes) {
+void Tree::clear() {
   root_ = nullptr;
   arena_ = Arena();
+}
+
+Result<Node> Tree::parse(std::string_view text, ParseNotes* notes) {
+  clear();
   Result<Item*> read = Scanner(arena_, text, notes).document();
   // Go reads bytes that are not UTF-8 as U+FFFD, which is too long to be decoded in place.
   if (!read && text.size() <= limits::kJsonBytesMax && text.find('\0') == std::string_view::npos &&

@@ -192,6 +192,7 @@ class Tree {
   Node detached(Node value);   // a deep copy that hangs nowhere, owned by this tree
   Node detached_object();
   Node detached_array();
+  void clear();  // Frees all nodes, detached ones too.
   size_t bytes() const { return arena_.bytes_used(); }
 
  private:

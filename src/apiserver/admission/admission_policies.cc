@@ -133,11 +133,7 @@ class AdmissionPolicies::Judgement {
     if (!is_matched(parts_, request_, spec_["matchConstraints"]) ||
         (also && !is_matched(parts_, request_, also)))
       return;
-    Result<> fits = check_memory(parts_, request_, changes_ ? kMutatingCopies : kValidatingCopies);
-    if (!fits) {  // whatever the failurePolicy, or a large object would pass unjudged
-      if (!denied_) denied_ = std::move(fits).error();
-      return;
-    }
+    if (!has_memory()) return;
     inquiry_ = {
         {}, operation_of(request_), version_matched(request_, spec_["matchConstraints"]), changes_};
     if (inquiry_.as == nullptr) inquiry_.as = &requested_resource(request_);
@@ -163,6 +159,15 @@ class AdmissionPolicies::Judgement {
 
  private:
   bool strict() const { return spec_["failurePolicy"].string() != "Ignore"; }
+
+  // Without it the request fails whatever the failurePolicy, or a large object would pass
+  // unchecked.
+  bool has_memory() {
+    Result<> fits = check_memory(parts_, request_, changes_ ? kMutatingCopies : kValidatingCopies);
+    if (fits) return true;
+    if (!denied_) denied_ = std::move(fits).error();
+    return false;
+  }
 
   std::vector<api::ObjectRef> find_params(json::Node ref) const {
     std::vector<api::ObjectRef> found;
@@ -200,8 +205,10 @@ class AdmissionPolicies::Judgement {
     const Result<bool> applies = scene.hold(spec_["matchConditions"]);
     if (!applies) return fail(applies.error().message);
     if (!*applies || (changes_ && !is_due(params))) return;
-    for (const json::Node mutation : spec_["mutations"])
+    for (const json::Node mutation : spec_["mutations"]) {
+      if (!has_memory()) return;  // The one before may have enlarged the object.
       mutate(mutation, params);
+    }
     if (changes_) return;
     scene.define(spec_["variables"]);
     int64_t index = 0;

@@ -159,7 +159,8 @@ Result<> ResidentObjects::admit(const Parts& parts, const Request& request) {
                                 " would take too much memory: the limit for their total size is ",
                                 std::to_string(mib), " MiB for ", scope});
     if (group->parsed_member != nullptr)
-      message += join({", and a value counts as ", std::to_string(kParsedValueBytes), " bytes"});
+      message +=
+          join({", and a value counts as at least ", std::to_string(kParsedValueBytes), " bytes"});
     return forbidden(request, message);
   };
   if (!request.ns.empty()) TRY(check(of_namespace, group->namespace_mib, "a namespace"));

@@ -163,6 +163,7 @@ Result<> replace_object(Request& request, json::Node patched, json::Node shown) 
     metadata.set("name", request.name);  // the URL names it
   }
   take_patched_managed(request, metadata, shown["metadata"]);
+  request.object_tree.clear();  // or the result of each mutation would stay in memory
   request.sent = request.object_tree.detached(patched);
   request.object = request.object_tree.make_root(patched);
   TRY(request.creating() ? settle_create(request) : settle_update(request));

@@ -49,7 +49,7 @@ TEST_F(ResidentObjectsTest, WebhookConfigurationsShareOneTotal) {
   EXPECT_EQ(fill(group + "validatingwebhookconfigurations"), 8);
   EXPECT_TRUE(create(group + "mutatingwebhookconfigurations", 0, 250'000)
                   ->message()
-                  .ends_with("2 MiB for the cluster"));
+                  .ends_with("2 MiB for the cluster, and a value counts as at least 32 bytes"));
 }
 
 TEST_F(ResidentObjectsTest, PolicyBindingsHaveATotal) {
@@ -85,7 +85,8 @@ TEST_F(ResidentObjectsTest, ShortValuesOfBindingsCountAsParsed) {
   EXPECT_EQ(create_binding("a", short_values(40'000))->status, 201);
   const auto refused = create_binding("b", short_values(40'000));
   EXPECT_EQ(refused->status, 403);
-  EXPECT_TRUE(refused->message().ends_with("a value counts as 32 bytes")) << refused->message();
+  EXPECT_TRUE(refused->message().ends_with("a value counts as at least 32 bytes"))
+      << refused->message();
   EXPECT_EQ(create_binding("c", short_values(40'000, true))->status, 201);
   EXPECT_EQ(bench_.merge(bindings + "/a", R"({"metadata":{"labels":{"a":"b"}}})")->status, 200);
   EXPECT_EQ(bench_.remove(bindings + "/a")->status, 200);
@@ -106,7 +107,8 @@ TEST_F(ResidentObjectsTest, ShortValuesOfWebhooksCountAsParsed) {
   EXPECT_EQ(create_webhook(66'000)->status, 403);
   EXPECT_EQ(create_webhook(65'000)->status, 201);
   const auto sparse = create_webhook(10'000, true);
-  EXPECT_TRUE(sparse->message().ends_with("a value counts as 32 bytes")) << sparse->message();
+  EXPECT_TRUE(sparse->message().ends_with("a value counts as at least 32 bytes"))
+      << sparse->message();
 }
 
 TEST_F(ResidentObjectsTest, AnObjectThatIsBeingDeletedGrowsOnlyIntoAReserve) {
