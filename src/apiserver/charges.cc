@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/charges.h"
 
-#include <algorithm>
-
 #include "api/certificate_signers.h"
 #include "apiserver/admission/reviewed_object.h"
 #include "apiserver/auth/authenticator.h"
@@ -31,11 +29,7 @@ bool is_administrator(const Parts& parts, const User& user) {
 // An estimate of the memory that a JSON, YAML or protobuf text takes while it is processed.
 size_t processing_bytes(std::string_view text) {
   if (text.size() <= kUncountedBytesMax) return text.size() * 8;
-  const auto separators = std::ranges::count_if(text, [](char c) {
-    return c == ',' || c == '{' || c == '[' || static_cast<unsigned char>(c) < 0x20;
-  });
-  const size_t nodes = std::min(static_cast<size_t>(separators), limits::kJsonNodesMax);
-  return text.size() * kTextCopies + nodes * kNodeBytes;
+  return text.size() * kTextCopies + estimated_values(text) * kNodeBytes;
 }
 
 bool is_stream(const Request& request) {

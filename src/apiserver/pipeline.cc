@@ -200,6 +200,9 @@ Result<Next> decode_stage(Parts& parts, Exchange& exchange) {
   request.patched = false;
   request.hearers.clear();
   request.claims.clear();
+  // The defaults or the validation of many empty items take twice as much as their tree.
+  if (!request.connects())
+    TRY(check_free_memory(parts, request, 3 * estimated_tree_bytes(request.http.body)));
   const Subresource& row = subresource_row(request.subresource);
   if (request.connects()) {
     decode_connect_options(request);
@@ -254,7 +257,9 @@ Result<Next> default_stage(Parts& parts, Exchange& exchange) {
 Result<Next> track_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   if (writes_object(request)) {
-    // A new object and its managed fields always fit. A change adds to what the old one had.
+    // A new object and its managed fields are within the fixed limit. A change adds to what the old
+    // one had.
+    if (request.creating()) TRY(check_free_memory(parts, request, request.object_tree.bytes()));
     const bool adds = !request.applied && request.old["metadata"]["managedFields"];
     const Result<> fits = adds ? check_memory(parts, request, {.object = 1, .old = 1}) : Result<>();
     // An object that is being deleted loses its managedFields instead, or its finalizers would
@@ -343,6 +348,7 @@ Result<> validate_twin(const Request& request) {
 Result<Next> validate_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   if (!writes_object(request)) return Next::kGoOn;
+  TRY(check_free_memory(parts, request, 0));
   const api::Kind& kind = *request.kind;
   if (request.creating()) {
     TRY(validate_twin(request));

@@ -1,25 +1,75 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/request_memory.h"
 
+#include <algorithm>
+
 #include "base/bytes.h"
+#include "base/limits.h"
 #include "budget/budget.h"
 #include "json/extent.h"
 
 namespace coracle::apiserver {
+namespace {
+
+// Ordinary requests stay below this, and are bounded by the memory budget alone.
+constexpr size_t kLargeRequestBytes = size_t{1} << 20;
+// What a step takes beside trees: the object's text while it grows, and the indexes of merges.
+constexpr size_t kUncheckedBytesMax = size_t{7} << 20;
+
+// A delete, or a small patch such as one of finalizers. That is how a full server is relieved.
+bool is_part_of_deletion(const Request& request) {
+  constexpr size_t kBodyBytesMax = 4096;
+  return request.http.body.size() <= kBodyBytesMax &&
+         (request.verb == Verb::kDelete || (request.stored && request.stored->deleting()));
+}
+
+size_t bytes_of_copies(json::Node root, size_t count) {
+  return count == 0 ? 0 : count * json::extent_of(root).copy_bytes;
+}
+
+}  // namespace
 
 size_t held_bytes(const Request& request) {
   return request.body_tree.bytes() + request.object_tree.bytes() + request.old_tree.bytes() +
          request.owners.bytes_used();
 }
 
+size_t estimated_values(std::string_view text) {
+  const auto separators = std::ranges::count_if(text, [](char c) {
+    return c == ',' || c == '{' || c == '[' || static_cast<unsigned char>(c) < 0x20;
+  });
+  return std::min(static_cast<size_t>(separators), limits::kJsonNodesMax);
+}
+
+size_t estimated_tree_bytes(std::string_view text) {
+  constexpr size_t kValueBytes = 40;
+  if (text.size() < kLargeRequestBytes / kValueBytes) return text.size() * 4;  // a typical one
+  return text.size() + estimated_values(text) * kValueBytes;
+}
+
+Result<> check_free_memory(const Parts& parts, const Request& request, size_t next_bytes) {
+  const size_t bytes = held_bytes(request) + next_bytes;
+  const size_t unchecked_bytes = std::min(bytes / 2, kUncheckedBytesMax);
+  if (bytes < kLargeRequestBytes || is_part_of_deletion(request) ||
+      parts.budget.has_free_memory(next_bytes + unchecked_bytes))
+    return {};
+  return fail(Code::kTooManyRequests,
+              join({"the server has too little free memory for this request: its limit is ",
+                    std::to_string(parts.budget.process_bytes_max >> 20),
+                    " MiB, and the request needs at least ",
+                    std::to_string((bytes + unchecked_bytes) >> 20), " MiB; try again later"}));
+}
+
 Result<> check_memory(const Parts& parts, const Request& request, TreeCopies next) {
   const size_t limit = parts.budget.request_bytes_max;
-  size_t bytes = held_bytes(request);
-  if (bytes < limit / (2 + next.body + next.object + next.old)) return {};  // as nearly always
-  bytes += next.body * json::extent_of(request.body).copy_bytes +
-           next.object * json::extent_of(request.object).copy_bytes +
-           next.old * json::extent_of(request.old).copy_bytes;
-  if (bytes <= limit) return {};
+  const size_t held = held_bytes(request);
+  if (held < std::min(limit, kLargeRequestBytes) / (2 + next.body + next.object + next.old))
+    return {};  // as nearly always
+  const size_t next_bytes = bytes_of_copies(request.body, next.body) +
+                            bytes_of_copies(request.object, next.object) +
+                            bytes_of_copies(request.old, next.old);
+  const size_t bytes = held + next_bytes;
+  if (bytes <= limit) return check_free_memory(parts, request, next_bytes);
   return fail(Code::kTooLarge,
               join({"the object has too many values for this server's memory: the limit for one "
                     "request is ",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The limit on what one write takes while it is processed (Budget::request_bytes_max). The estimate
-// of charges.h comes from the texts. This check has the trees, and precedes each step that copies
+// The limits on what one write takes while it is processed: a fixed one
+// (Budget::request_bytes_max), and the memory that is free at the moment. The estimate of charges.h
+// comes from the texts. These checks have the trees, and precede each step that builds or copies
 // them.
 #pragma once
 
@@ -22,6 +23,12 @@ inline constexpr TreeCopies kValidatingCopies{.object = 1, .old = 1};
 inline constexpr TreeCopies kMutatingCopies{.object = 4, .old = 1};
 
 size_t held_bytes(const Request& request);
+size_t estimated_values(std::string_view text);  // of JSON, YAML or protobuf
+size_t estimated_tree_bytes(std::string_view text);
+
+// 429 if the server lacks the free memory for the next step. Deletions always pass.
+Result<> check_free_memory(const Parts& parts, const Request& request, size_t next_bytes);
+// The same, but 413 beyond the fixed limit.
 Result<> check_memory(const Parts& parts, const Request& request, TreeCopies next);
 
 }  // namespace coracle::apiserver

@@ -34,6 +34,12 @@ struct Budget {
   // really has, because a request may exceed the budget.
   size_t request_bytes_max = SIZE_MAX;
 
+  // Whether the process can take `bytes` more now, beside all that it has, charged or not. This
+  // asks the kernel, so it is only for large allocations.
+  bool has_free_memory(uint64_t bytes) const;
+  uint64_t process_bytes_max = 0;                     // the RAM or the cgroup's limit
+  bool (*process_fits_in)(uint64_t bytes) = nullptr;  // null: there is no such limit
+
   Pool memory;
   Pool connections;  // that have authenticated
   Pool reads;        // API requests in progress

@@ -21,6 +21,7 @@
 #include "port/linux/problem_log.h"
 #include "port/linux/service/fatal_signals.h"
 #include "port/linux/service/mapped_file.h"
+#include "port/linux/service/process_memory.h"
 
 namespace coracle::daemon {
 
@@ -67,6 +68,8 @@ Result<int> run_daemon(const Config& given) {
     machine.set_memory_budget(TRY(memory_budget_bytes(config, machine.disk())));
     const uint64_t available = node::daemon_memory_limit(machine.disk());
     machine.budget().request_bytes_max = budget::request_bytes_max(available);
+    machine.budget().process_bytes_max = available;
+    machine.budget().process_fits_in = port_linux::fits_in_memory;
     if (config.memory_budget.empty())
       machine.budget().agent_bytes_max = budget::default_agent_bytes(available);
     TRY(check_image_settings(machine.disk(), config));

@@ -32,6 +32,6 @@ def check(subject, field, object_bytes):
         answer = subject.cluster.request("POST", subject.kind.url + "?dryRun=All", with_empty_items(subject, field, count))
         if answer.status >= 500:
             raise Failed(message_of(answer)[:400])
-        if answer.status != 413:
+        if answer.status not in (413, 429):
             break
     return {"size": count}

@@ -169,7 +169,8 @@ class Subject:
         while (answer := self.dry_run({field: size}, [repairs])).status >= 300:
             if size <= least:
                 return 0, top
-            if "Duplicate value" in answer.text[:4000]:  # The generator has run out of values, such as port numbers.
+            # The server has run out of free memory, or the generator of values, such as port numbers.
+            if answer.status == 429 or "Duplicate value" in answer.text[:4000]:
                 size = max(size * 3 // 4, least)
                 continue
             limit = named_limit(answer)

@@ -6,7 +6,7 @@ set -euo pipefail
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
 
-capped() { CORACLE_COUNTERS=$WORK/h$2/counters with_memory_cap $((64 << 20)) "$@"; }  # capped START_FUNCTION N OPTIONS...
+capped() { CORACLE_COUNTERS=$WORK/h$3/counters with_memory_cap $(($1 << 20)) "${@:2}"; }  # capped MIB START_FUNCTION N OPTIONS...
 
 for n in 1 2; do
   [ ! -d "$WORK/h$n" ] || crash $n
@@ -16,9 +16,9 @@ for n in 1 2; do
 done
 export KUBECONFIG=$WORK/h1/kubeconfig
 devices=(--device test=/dev/zero --device test=/dev/full)
-capped start_server 1 "${devices[@]}"
+capped "${SERVER_MIB:-64}" start_server 1 "${devices[@]}"
 eventually 20 is_ready 1
-capped start_agent 2 --join "$(address 1)" --token "$(new_token agent)" "${devices[@]}"
+capped 64 start_agent 2 --join "$(address 1)" --token "$(new_token agent)" "${devices[@]}"
 eventually 20 nodes_ready 1 2
 for n in 1 2; do
   host $n "$CORACLE" image load "$WORK/demo.tar" --data-dir "$WORK/h$n/data" --run-dir /run/coracle

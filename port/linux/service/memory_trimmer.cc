@@ -4,16 +4,13 @@
 #include <algorithm>
 #include <cstdint>
 #include <utility>
-#include <vector>
 
 #include <time.h>
-#include <unistd.h>
 #ifdef __GLIBC__
 #include <malloc.h>
 #endif
 
-#include "base/bytes.h"
-#include "port/linux/disk.h"
+#include "port/linux/service/process_memory.h"
 
 namespace coracle::port_linux {
 namespace {
@@ -29,36 +26,17 @@ Duration process_cpu_time() {
   return {static_cast<int64_t>(time.tv_sec) * 1'000'000'000 + time.tv_nsec};
 }
 
-#ifdef __GLIBC__
-void trim_heap() {
-  ::malloc_trim(0);
-}
-
 // Whether the anonymous pages exceed the allocated blocks by 4 MiB and by a quarter.
 bool has_many_free_pages() {
-#if __GLIBC_MINOR__ >= 33  // for mallinfo2()
+#if defined(__GLIBC__) && __GLIBC_MINOR__ >= 33  // for mallinfo2()
   constexpr uint64_t kToleratedBytes = 4 << 20;
-  const Result<std::string> statm = RealDisk().read_file("/proc/self/statm", 256);
-  if (!statm) return false;
-  std::vector<uint64_t> pages;  // all, resident, resident of files, and more
-  for (const std::string_view word : split(*statm, ' '))
-    pages.push_back(parse_unsigned(word).value_or(0));
-  if (pages.size() < 3 || pages[1] < pages[2]) return false;
-  const uint64_t anonymous = (pages[1] - pages[2]) * static_cast<uint64_t>(::getpagesize());
   const struct mallinfo2 heap = ::mallinfo2();
   const uint64_t allocated = heap.uordblks + heap.hblkhd;
-  return anonymous > allocated + std::max(kToleratedBytes, allocated / 4);
+  return anonymous_bytes() > allocated + std::max(kToleratedBytes, allocated / 4);
 #else
   return false;
 #endif
 }
-#else  // musl's allocator returns free pages by itself
-void trim_heap() {}
-
-bool has_many_free_pages() {
-  return false;
-}
-#endif
 
 }  // namespace
 

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/rest/write.h"
 
-#include <memory>
-
 #include "apiserver/admission/large_pods.h"
 #include "apiserver/admission/resident_objects.h"
 #include "apiserver/auth/authorizer.h"
 #include "apiserver/charges.h"
 #include "apiserver/pipeline.h"
+#include "apiserver/request_memory.h"
 #include "apiserver/resources/subresources.h"
 #include "apiserver/rest/deletion.h"
 #include "apiserver/rest/object_limits.h"
@@ -29,10 +28,8 @@ Error already_exists(const Request& request) {
 void forget_trees(Request& request) {
   const bool creating = request.creating();
   request.body = request.object = request.sent = request.old = {};
-  for (json::Tree* tree : {&request.body_tree, &request.object_tree, &request.old_tree}) {
-    std::destroy_at(tree);
-    std::construct_at(tree);
-  }
+  for (json::Tree* tree : {&request.body_tree, &request.object_tree, &request.old_tree})
+    tree->clear();
   request.managed.clear();
   request.translated.clear();
   request.owners = Arena();
@@ -67,7 +64,10 @@ Result<Next> answer_without_entry(Parts& parts, Exchange& exchange) {
 }
 
 // The order of members does not count. Texts that differ only in that have the same bytes.
-bool is_same_content(std::string_view a, std::string_view b) {
+// Without the memory to compare them they count as different, which only costs a write.
+bool is_same_content(const Parts& parts, const Request& request) {
+  const std::string_view a = request.effect.text;
+  const std::string_view b = request.stored->text();
   if (a.size() != b.size()) return false;
   if (a == b) return true;
   const auto sum = [](std::string_view text) {
@@ -78,8 +78,8 @@ bool is_same_content(std::string_view a, std::string_view b) {
   };
   json::Tree one;
   json::Tree other;
-  return sum(a) == sum(b) && one.parse(a) && other.parse(b) &&
-         json::equal(one.root(), other.root());
+  return sum(a) == sum(b) && check_free_memory(parts, request, 2 * estimated_tree_bytes(a)) &&
+         one.parse(a) && other.parse(b) && json::equal(one.root(), other.root());
 }
 
 void warn_if_nearly_full(Parts& parts, Request& request) {
@@ -138,6 +138,7 @@ Result<Next> plan_write(Parts& parts, Exchange& exchange) {
     request.effect.what = Effect::What::kDelete;
     return Next::kGoOn;
   }
+  TRY(check_free_memory(parts, request, 0));
   request.effect.what = Effect::What::kPut;
   request.effect.text = api::normal_text(*request.kind, request.object);
   // As upstream: an object that is too large with its managers is stored without them.
@@ -150,7 +151,7 @@ Result<Next> plan_write(Parts& parts, Exchange& exchange) {
   TRY(check_object_limits(request));
   TRY(admit_large_pod(parts, request));
   TRY(parts.resident.admit(parts, request));
-  if (request.stored && is_same_content(request.effect.text, request.stored->text())) {
+  if (request.stored && is_same_content(parts, request)) {
     request.effect.what = Effect::What::kNothing;
   }
   return Next::kGoOn;

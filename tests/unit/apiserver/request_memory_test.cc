@@ -31,6 +31,33 @@ class RequestMemoryTest : public testing::Test {
                         .type = "application/apply-patch+yaml"});
   }
 
+  // The rest of the daemon takes this many MiB.
+  void set_used_memory(uint64_t mib) {
+    static uint64_t used_bytes;
+    used_bytes = mib << 20;
+    bench_.budget.process_bytes_max = 64 << 20;
+    bench_.budget.process_fits_in = [](uint64_t bytes) { return used_bytes <= bytes; };
+  }
+  // Each operation, in CEL, becomes a mutation of new PodTemplates.
+  void add_mutating_policy(const std::string& name, const std::vector<std::string>& operations) {
+    const std::string root = "/apis/admissionregistration.k8s.io/v1/";
+    const std::string head = join({R"({"metadata":{"name":")", name, R"("},"spec":{)"});
+    std::string list;
+    for (const std::string& operation : operations)
+      list +=
+          join({list.empty() ? "" : ",", R"({"patchType":"JSONPatch","jsonPatch":{"expression":"[)",
+                operation, R"(]"}})"});
+    const auto created = bench_.create(root + "mutatingadmissionpolicies", join({head, R"(
+      "failurePolicy":"Ignore","reinvocationPolicy":"Never","matchConstraints":{"resourceRules":[{
+      "apiGroups":[""],"apiVersions":["*"],"operations":["CREATE"],"resources":["podtemplates"]}]},
+      "mutations":[)",
+                                                                                 list, "]}}"}));
+    ASSERT_EQ(created->status, 201) << created->message();
+    bench_.create(root + "mutatingadmissionpolicybindings",
+                  join({head, R"("policyName":")", name, "\"}}"}));
+    bench_.settle();
+  }
+
   Bench bench_;
 };
 
@@ -120,19 +147,57 @@ TEST_F(RequestMemoryTest, ADefaultThatIsNewerThanAnObjectDoesNotKeepItFromBeingD
 }
 
 TEST_F(RequestMemoryTest, APolicyThatCannotBeEvaluatedForLackOfMemoryLetsNothingPass) {
-  const std::string root = "/apis/admissionregistration.k8s.io/v1/";
-  ASSERT_EQ(bench_
-                .create(root + "mutatingadmissionpolicies", R"({"metadata":{"name":"p"},"spec":{
-      "failurePolicy":"Ignore","reinvocationPolicy":"Never","matchConstraints":{"resourceRules":[{
-      "apiGroups":[""],"apiVersions":["*"],"operations":["CREATE"],"resources":["podtemplates"]}]},
-      "mutations":[{"patchType":"JSONPatch","jsonPatch":{"expression":"[]"}}]}})")
-                ->status,
-            201);
-  bench_.create(root + "mutatingadmissionpolicybindings",
-                R"({"metadata":{"name":"p"},"spec":{"policyName":"p"}})");
-  bench_.settle();
+  add_mutating_policy("p", {""});
   EXPECT_EQ(bench_.create(kTemplates, with_variables(100'000))->status, 413);
   EXPECT_EQ(bench_.create(kTemplates, with_variables(20'000))->status, 201);
+}
+
+TEST_F(RequestMemoryTest, TheResultsOfEarlierMutationsAreFreed) {
+  bench_.budget.request_bytes_max = 4 << 20;
+  for (int at = 10; at < 50; ++at) {
+    const std::string name = "p" + std::to_string(at);
+    add_mutating_policy(
+        name,
+        {join({"JSONPatch{op: 'add', path: '/metadata/labels', value: {'last': '", name, "'}}"})});
+  }
+  const auto created = bench_.create(kTemplates, with_variables(1000));
+  ASSERT_EQ(created->status, 201) << created->message();
+  EXPECT_EQ(created->json()["metadata"]["labels"]["last"].string(), "p49");
+}
+
+TEST_F(RequestMemoryTest, EachMutationOfAPolicyIsChecked) {
+  bench_.budget.request_bytes_max = 4 << 20;
+  const std::string copy =
+      "JSONPatch{op: 'copy', from: '/template/spec/containers/0', "
+      "path: '/template/spec/containers/-'}";
+  add_mutating_policy("p", std::vector(20, copy));
+  const auto refused = bench_.create(kTemplates, with_variables(1000));
+  EXPECT_EQ(refused->status, 413) << refused->message().substr(0, 200);
+}
+
+TEST_F(RequestMemoryTest, ALargeWriteIsRefusedWhileMemoryIsShort) {
+  const std::string path = join({kTemplates, "/a"});
+  const std::string label = R"({"metadata":{"labels":{"a":"b"}}})";
+  set_used_memory(50);
+  const auto refused = bench_.create(kTemplates, with_variables(30'000));
+  EXPECT_EQ(refused->status, 429);
+  EXPECT_NE(refused->message().find("its limit is 64 MiB"), std::string_view::npos);
+  EXPECT_EQ(refused->json()["details"]["retryAfterSeconds"].integer(), 1);
+
+  set_used_memory(10);
+  ASSERT_EQ(bench_.create(kTemplates, with_variables(30'000))->status, 201);
+  ASSERT_EQ(bench_.merge(path, R"({"metadata":{"finalizers":["example.com/a"]}})")->status, 200);
+  set_used_memory(50);
+  EXPECT_EQ(bench_.merge(path, label)->status, 429);
+  EXPECT_EQ(bench_.remove(path)->status, 200);
+  EXPECT_EQ(bench_.merge(path, R"({"metadata":{"finalizers":null}})")->status, 200);
+  EXPECT_EQ(bench_.get(path)->status, 404);
+}
+
+TEST_F(RequestMemoryTest, OrdinaryWritesPassWhileMemoryIsShort) {
+  set_used_memory(63);
+  EXPECT_EQ(apply(with_variables(500))->status, 201);
+  EXPECT_EQ(apply(with_variables(501))->status, 200);
 }
 
 TEST_F(RequestMemoryTest, TheLargePodsOfANamespaceShareALimit) {

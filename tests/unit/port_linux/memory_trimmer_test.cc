@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "port/linux/os_error.h"
+#include "port/linux/service/process_memory.h"
 #include "tests/unit/port_linux/linux_port.h"
 
 namespace coracle::port_linux {
@@ -90,6 +91,16 @@ TEST(MemoryTrimmer, ReturnsManyFreePagesWhileBusy) {
     port.machine.run();
   }
   EXPECT_LT(std::ranges::count_if(freed, is_mapped), 128);
+}
+
+TEST(ProcessMemory, CountsLiveBlocksButNotFreePages) {
+  trim_heap();
+  const uint64_t before = anonymous_bytes();
+  Blocks blocks(1024);  // 32 MiB, of which half stays
+  fragment_heap(blocks);
+  ASSERT_GT(anonymous_bytes(), before + (24 << 20));
+  EXPECT_TRUE(fits_in_memory(before + (24 << 20)));
+  EXPECT_FALSE(fits_in_memory(before + (8 << 20)));
 }
 
 #endif
