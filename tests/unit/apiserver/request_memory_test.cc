@@ -172,7 +172,8 @@ TEST_F(RequestMemoryTest, EachMutationOfAPolicyIsChecked) {
       "path: '/template/spec/containers/-'}";
   add_mutating_policy("p", std::vector(20, copy));
   const auto refused = bench_.create(kTemplates, with_variables(1000));
-  EXPECT_EQ(refused->status, 413) << refused->message().substr(0, 200);
+  EXPECT_EQ(refused->status, 413);
+  EXPECT_TRUE(refused->message().ends_with("needs at least 5 MiB")) << "as soon as it is over";
 }
 
 TEST_F(RequestMemoryTest, ALargeWriteIsRefusedWhileMemoryIsShort) {
