@@ -43,10 +43,7 @@ Result<> plan_version(const Request& request, uint64_t newest, ListPlan& plan) {
     }
     const ContinueToken token = TRY(decode_continue(options.continue_token));
     plan.continued = true;
-    plan.after = api::storage_prefix(*request.kind) + token.after;
-    if (!plan.after.starts_with(plan.prefix)) {
-      return fail(Code::kBadRequest, "continue key is not valid: it was issued for another list");
-    }
+    plan.after = TRY(continued_key(request, token));
     if (is_expired(token, plan)) return fail(Code::kExpired, {});
     if (token.version > 0 && token.server == plan.server) plan.began = token.began;
     plan.at = token.version > 0 ? static_cast<uint64_t>(token.version) : 0;
@@ -137,6 +134,12 @@ std::string encode_continue(const ContinueToken& token) {
   out.member("began", token.began);
   out.end_object();
   return base64url(text);
+}
+
+Result<std::string> continued_key(const Request& request, const ContinueToken& token) {
+  std::string key = api::storage_prefix(*request.kind) + token.after;
+  if (key.starts_with(prefix_of(request))) return key;
+  return fail(Code::kBadRequest, "continue key is not valid: it was issued for another list");
 }
 
 std::string newest_from(const api::Kind& kind, std::string_view after) {

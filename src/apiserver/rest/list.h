@@ -31,6 +31,8 @@ struct ContinueToken {
 };
 std::string encode_continue(const ContinueToken& token);
 Result<ContinueToken> decode_continue(std::string_view text);
+// The storage key after which the request continues.
+Result<std::string> continued_key(const Request& request, const ContinueToken& token);
 // Of what comes after a storage key, whatever has changed since the first page.
 std::string newest_from(const api::Kind& kind, std::string_view after);
 

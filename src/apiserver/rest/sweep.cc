@@ -2,7 +2,9 @@
 // DELETE of a collection: the deletes of all objects that match, a bounded number of them at a
 // time, each through the pipeline like any other. The answer is a list as it was before, read from
 // the store's history so that memory does not grow with it; a Status if that forgot it.
+// With a limit, only that page of the list is deleted, as upstream does.
 #include <algorithm>
+#include <utility>
 
 #include "apiserver/extension/shown_rows.h"
 #include "apiserver/options.h"
@@ -46,7 +48,9 @@ class Sweep final : public Stream {
   const Selection selection_;
   std::unique_ptr<ShownRows> rows_;  // a field selector speaks of the version that was asked for
   uint64_t version_ = 0;             // before the first was deleted
-  std::string last_key_;             // that was read
+  std::string continued_after_;      // as in the request's token
+  uint64_t matches_ = 0;
+  std::string last_key_;  // that was read
   std::vector<std::unique_ptr<One>> in_flight_;
   size_t in_flight_bytes_ = 0;
   bool filling_ = false;
@@ -77,6 +81,12 @@ void Sweep::go() {
 }
 
 Result<> Sweep::begin() {
+  const Request& request = exchange_.request;
+  if (!request.options.continue_token.empty()) {
+    const ContinueToken token = TRY(decode_continue(request.options.continue_token));
+    last_key_ = TRY(continued_key(request, token));
+    continued_after_ = token.after;
+  }
   TRY(open_rows());
   version_ = rows_->version();
   return fill();
@@ -108,7 +118,9 @@ Result<> Sweep::fill() {
       rows_.reset();
     } else {
       last_key_ = row.key;
-      if (selection_.matches(row.text)) remove(row);
+      if (!selection_.matches(row.text)) continue;
+      remove(row);
+      if (std::cmp_equal(++matches_, exchange_.request.options.limit)) rows_.reset();
     }
   }
   filling_ = false;
@@ -162,10 +174,12 @@ void Sweep::settle(Result<> result) {
 void Sweep::answer() {
   Exchange& exchange = exchange_;
   Options& options = exchange.request.options;
-  options.resource_version = std::to_string(version_);
-  options.resource_version_match = "Exact";
-  options.limit = 0;
-  options.continue_token.clear();
+  if (continued_after_.empty()) {
+    options.resource_version = std::to_string(version_);
+    options.resource_version_match = "Exact";
+  } else {
+    options.continue_token = encode_continue({static_cast<int64_t>(version_), continued_after_});
+  }
   if (exchange.response() != nullptr && list_objects(parts_, exchange)) return;
   exchange.reply({200, {}, success_status(exchange.request, {}, 200)});
 }

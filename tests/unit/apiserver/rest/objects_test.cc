@@ -343,6 +343,27 @@ TEST(Objects, DeleteCollectionRemovesWhatMatches) {
   EXPECT_EQ(bench.get(kMaps)->json()["items"].size(), 1u);
 }
 
+TEST(Objects, DeleteCollectionWithALimitRemovesOnePage) {
+  Bench bench;
+  bench.create(kMaps, R"({"metadata":{"name":"a","finalizers":["x/y"]}})");
+  for (const char* name : {"b", "c", "d", "e", "f"})
+    bench.create(kMaps, config_map(name));
+  const auto names = [](const std::unique_ptr<Answer>& list) {
+    std::string all;
+    for (const json::Node item : list->json()["items"])
+      all += item["metadata"]["name"].string();
+    return all;
+  };
+  const std::string page = join({kMaps, "?fieldSelector=metadata.name!%3Db&limit=2&continue="});
+  EXPECT_EQ(bench.remove(page + "nonsense")->status, 400);
+  const auto first = bench.remove(page);
+  EXPECT_EQ(names(first), "ac");
+  EXPECT_EQ(names(bench.get(kMaps)), "abdef");
+  EXPECT_EQ(names(bench.remove(join({page, first->json()["metadata"]["continue"].string()}))),
+            "de");
+  EXPECT_EQ(names(bench.get(kMaps)), "abf");
+}
+
 // As after `kubectl delete all --all`.
 TEST(Objects, WhatIsTheServersOwnComesBack) {
   Bench bench;
