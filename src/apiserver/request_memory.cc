@@ -16,13 +16,6 @@ constexpr size_t kLargeRequestBytes = size_t{1} << 20;
 // What a step takes beside trees: the object's text while it grows, and the indexes of merges.
 constexpr size_t kUncheckedBytesMax = size_t{7} << 20;
 
-// A delete, or a small patch such as one of finalizers. That is how a full server is relieved.
-bool is_part_of_deletion(const Request& request) {
-  constexpr size_t kBodyBytesMax = 4096;
-  return request.http.body.size() <= kBodyBytesMax &&
-         (request.verb == Verb::kDelete || (request.stored && request.stored->deleting()));
-}
-
 size_t bytes_of_copies(json::Node root, size_t count) {
   return count == 0 ? 0 : count * json::extent_of(root).copy_bytes;
 }
@@ -50,14 +43,14 @@ size_t estimated_tree_bytes(std::string_view text) {
 Result<> check_free_memory(const Parts& parts, const Request& request, size_t next_bytes) {
   const size_t bytes = held_bytes(request) + next_bytes;
   const size_t unchecked_bytes = std::min(bytes / 2, kUncheckedBytesMax);
-  if (bytes < kLargeRequestBytes || is_part_of_deletion(request) ||
-      parts.budget.has_free_memory(next_bytes + unchecked_bytes))
+  if (bytes < kLargeRequestBytes || parts.budget.has_free_memory(next_bytes + unchecked_bytes))
     return {};
   return fail(Code::kTooManyRequests,
               join({"the server has too little free memory for this request: its limit is ",
                     std::to_string(parts.budget.process_bytes_max >> 20),
                     " MiB, and the request needs at least ",
-                    std::to_string((bytes + unchecked_bytes) >> 20), " MiB; try again later"}));
+                    std::to_string((bytes + unchecked_bytes) >> 20),
+                    " MiB; try again later, or delete smaller objects first"}));
 }
 
 Result<> check_memory(const Parts& parts, const Request& request, TreeCopies next) {

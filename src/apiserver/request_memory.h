@@ -26,7 +26,7 @@ size_t held_bytes(const Request& request);
 size_t estimated_values(std::string_view text);  // of JSON, YAML or protobuf
 size_t estimated_tree_bytes(std::string_view text);
 
-// 429 if the server lacks the free memory for the next step. Deletions always pass.
+// 429 if the server lacks the free memory for the next step.
 Result<> check_free_memory(const Parts& parts, const Request& request, size_t next_bytes);
 // The same, but 413 beyond the fixed limit.
 Result<> check_memory(const Parts& parts, const Request& request, TreeCopies next);

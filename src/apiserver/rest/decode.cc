@@ -358,7 +358,8 @@ Result<> load_stored(Parts& parts, Request& request) {
     return conflict(qualified_resource(request.group, request.resource), request.name,
                     kObjectModified);
   }
-  const size_t trees = request.verb == Verb::kPatch ? 2 : 1;  // A patch changes a copy.
+  // Patches, deletes, bindings and evictions change a copy.
+  const size_t trees = request.verb == Verb::kGet || request.verb == Verb::kUpdate ? 1 : 2;
   TRY(check_free_memory(parts, request, trees * estimated_tree_bytes(request.stored->text())));
   request.old = request.stored->parse(request.old_tree);
   return {};

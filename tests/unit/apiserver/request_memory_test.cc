@@ -187,18 +187,18 @@ TEST_F(RequestMemoryTest, ALargeWriteIsRefusedWhileMemoryIsShort) {
 
   set_used_memory(10);
   ASSERT_EQ(bench_.create(kTemplates, with_variables(30'000))->status, 201);
-  ASSERT_EQ(bench_.merge(path, R"({"metadata":{"finalizers":["example.com/a"]}})")->status, 200);
-  set_used_memory(50);
+  set_used_memory(42);
   EXPECT_EQ(bench_.merge(path, label)->status, 429);
+  EXPECT_EQ(bench_.remove(path)->status, 429);
+  set_used_memory(30);
   EXPECT_EQ(bench_.remove(path)->status, 200);
-  EXPECT_EQ(bench_.merge(path, R"({"metadata":{"finalizers":null}})")->status, 200);
-  EXPECT_EQ(bench_.get(path)->status, 404);
 }
 
 TEST_F(RequestMemoryTest, OrdinaryWritesPassWhileMemoryIsShort) {
   set_used_memory(63);
   EXPECT_EQ(apply(with_variables(500))->status, 201);
   EXPECT_EQ(apply(with_variables(501))->status, 200);
+  EXPECT_EQ(bench_.remove(join({kTemplates, "/a"}))->status, 200);
 }
 
 TEST_F(RequestMemoryTest, TheLargePodsOfANamespaceShareALimit) {
