@@ -76,7 +76,7 @@ class Subject:
             return "ephemeralcontainers"
         return "status" if field.path[0] == "status" and "status" in self.kind.subresources else ""
 
-    def create(self, sizes, repairs, query="", tries=3):
+    def create(self, sizes, repairs, query="", with_finalizer=False):
         """Returns the last answer. What a create ignores is written through its subresource."""
         subresources = sorted({self.subresource_for(field) for field in sizes} - {""})
         text = self.text(sizes, repairs)
@@ -84,7 +84,11 @@ class Subject:
             return self.cluster.request("POST", self.kind.url + query, text)
         direct = {field: size for field, size in sizes.items() if not self.subresource_for(field)}
         own = [each for field, each in zip(sizes, repairs) if field in direct]
-        answer = created = self.cluster.request("POST", self.kind.url, self.text(direct, own))
+        body = self.text(direct, own)
+        if with_finalizer:
+            body = json.loads(body)
+            body["metadata"].setdefault("finalizers", ["example.com/keep"])
+        answer = created = self.cluster.request("POST", self.kind.url, body)
         if answer.status < 300:
             url = f"{self.kind.url}/{json.loads(answer.text)['metadata']['name']}"
             for subresource in subresources:
@@ -98,7 +102,7 @@ class Subject:
                     answer = self.cluster.request("PATCH", f"{url}/{subresource}{query}", json.dumps(part, separators=(",", ":")), MERGE)
             if answer.status == 404:  # It has been collected as garbage, as a Pod on an unknown node is.
                 # A dry run must tell whether the subresource accepts the fields, whenever the collector runs.
-                return self.create(sizes, repairs, query, tries - 1) if query and tries > 1 else created
+                return self.create(sizes, repairs, query, True) if query and not with_finalizer else created
             if query or answer.status >= 300:
                 self.remove(url)
         return answer
