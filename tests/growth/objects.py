@@ -287,7 +287,12 @@ class Subject:
         def scaled(size):
             return {field: -(-full * (top // FACTOR + 1 if field in acted_on else size) // top) for field, full in sizes.items()}
 
-        progress, growth = check_growth(self.cluster, lambda size: self.live(scaled(size), repairs), top)
+        if [field.path[-1] for field in sizes] == ["initContainers"]:
+            # They run one after another, so only the request is free of the product that ACTED_ON_SINGLY allows.
+            _, growth = check_growth(self.cluster, lambda size: self.dry_run(scaled(size), repairs), top)
+            progress = self.live(sizes, repairs)
+        else:
+            progress, growth = check_growth(self.cluster, lambda size: self.live(scaled(size), repairs), top)
         if acted_on:
             self.live(sizes, repairs)
         return {"growth": round(growth, 1)} | ({} if progress == "running" else {"stopped": progress})
