@@ -65,7 +65,6 @@ Budget::Budget(port::Clock& clock, size_t memory_bytes)
       logs(clock, {"logs", "open log requests", 0, 96, 0}),
       dns_queries(clock, {"dns_queries", "DNS queries being forwarded", 192, 0, 0}) {}
 
-// Beyond agent_bytes_max they use the reserve, and then a part of what is meant for users.
 bool Budget::has_free_memory(uint64_t bytes) const {
   constexpr uint64_t kOtherBytes = uint64_t{4} << 20;  // code, page tables and socket buffers
   if (process_fits_in == nullptr) return true;
@@ -73,6 +72,7 @@ bool Budget::has_free_memory(uint64_t bytes) const {
          process_fits_in(process_bytes_max - kOtherBytes - bytes);
 }
 
+// Beyond agent_bytes_max they use the reserve, and then a part of what is meant for users.
 size_t Budget::agents_max() const {
   return (agent_bytes_max + memory.limits().users) / kAgentBytes;
 }
