@@ -21,8 +21,10 @@ for family in $FAMILIES; do
     gets_large_file $pair "$family"
   done
 done
+# TCP works from the start. A large datagram needs the result of the probes, and a size fails only after three of them.
+route_mtus() { echo "$(route_mtu 11 6) $(route_mtu 6 11) $(route_mtu 6 13)"; }
+eventually_equal 10 "1200 1200 1420" route_mtus
 in_pod 11 busybox ping -c 1 -s "$(either 4000 1000)" "$(pod_address 13)"
-equal "the routes' MTU" "$(route_mtu 11 6) $(route_mtu 6 11) $(route_mtu 6 13)" "1200 1200 1420"
 contains "the check" "$(network_check 13)" "h11 wireguard via h6 1200 ok"
 
 # A path that shrinks under an open connection, and grows again. Only IPv4 can go below 1,280 bytes then.
