@@ -47,7 +47,7 @@
 #   make chaos-test        a whole cluster with workloads under faults; four minutes a seed (SEEDS="1 2 3", JOBS=2 at once)
 #   make large-store-test  three slow servers with 640 MiB of Secrets, or 100 new agents; needs 5 GiB of disk
 #   make fleet-test        three servers of 128 MiB with 1,000 agents, ten of them real; needs 6 GiB of memory
-#   make soak-test         Pods come and go, and memory, descriptors, mounts, rules and disk use must stay flat (SOAK_MINUTES=120)
+#   make soak-test         Pods come and go, and memory, descriptors, mounts, rules and disk use must stay flat (SOAK_MINUTES=150)
 #   make field-test        mishaps of devices in the field: clocks, disks, replacements and networks (CASES="a b": those cases)
 #   make sites-test        WireGuard through NAT, narrow links and failures (CASES="a b": those cases; FAMILY=6: without IPv4)
 #   make laptop-test       repair a site with only a kubeconfig, and open the status page in Chromium

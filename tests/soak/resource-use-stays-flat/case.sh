@@ -30,7 +30,7 @@ sample_memory() {
 k -n "$NS" create -f "$here/service.yaml" > /dev/null
 sample_memory >> "$WORK/samples" &
 sampler=$!
-round=0 end=$((SECONDS + ${SOAK_MINUTES:-120} * 60))
+round=0 end=$((SECONDS + ${SOAK_MINUTES:-150} * 60))
 while [ $SECONDS -lt $end ]; do
   round=$((round + 1)) next=$((SECONDS + 20))
   through=("$KUBECTL" --server "https://$(url_host $((round % 3 + 1))):6443")

@@ -4,7 +4,8 @@ import collections
 import statistics
 import sys
 
-# The fifth that the last one is compared with, and the growth that is allowed. The first Events expire after 70 minutes.
+# The fifth that the last one is compared with, and the growth that is allowed. Servers grow until the first Events have expired,
+# which takes 85 minutes, so that fifth must begin later.
 LIMITS = {"memory": (3, 128), "disk": (3, 400)}  # KiB
 COUNT_LIMIT = (1, 2)
 
