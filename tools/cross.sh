@@ -14,7 +14,10 @@ build=$PWD/build/$name arch=${name%-trixie} suite=bookworm
 [ "$arch" = "$name" ] || suite=trixie
 case $arch in
   armhf) triplet=arm-linux-gnueabihf processor=armhf emulator=qemu-arm-static ;;
-  arm64) triplet=aarch64-linux-gnu processor=arm64 emulator=qemu-aarch64-static ;;
+  arm64)
+    triplet=aarch64-linux-gnu processor=arm64 emulator=qemu-aarch64-static
+    export QEMU_CPU=cortex-a53  # as on the boards; with the emulator's default, tests that use TLS take many times as long
+    ;;
   amd64) triplet=x86_64-linux-gnu processor=x86_64 emulator=qemu-x86_64-static ;;
   *) echo "cross: unknown architecture '$name'; use armhf, arm64 or amd64" >&2; exit 1 ;;
 esac
