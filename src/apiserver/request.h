@@ -162,6 +162,7 @@ struct Request {
   bool replaces = false;       // a dry run of a create that does not mind an object of that name
   bool evicting = false;       // an eviction: a delete by another name
   bool of_collection = false;  // one delete of a deletecollection
+  std::string next_page;       // the continue token of a deletecollection that its limit ended
   uint32_t attempts = 0;
   bool patched = false;  // by a policy or a webhook
   std::vector<Hearer> hearers;

@@ -125,7 +125,7 @@ std::string failure_status(const Request& request,
 std::string success_status(const Request& request, std::string_view uid, int code) {
   std::string text;
   json::Writer out(text);
-  begin_status(out, {}, "Success");
+  begin_status(out, request.next_page, "Success");
   if (!uid.empty()) {
     out.key("details");
     out.begin_object();

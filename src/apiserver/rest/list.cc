@@ -22,12 +22,6 @@ Error expired_continue() {
               "show up in the list.");
 }
 
-std::string prefix_of(const Request& request) {
-  std::string prefix = api::storage_prefix(*request.kind);
-  if (!request.ns.empty()) prefix += request.ns + "/";
-  return prefix;
-}
-
 // Upstream compacts what is older than five minutes, and its clients count on being told so.
 bool is_expired(const ContinueToken& token, const ListPlan& plan) {
   const int64_t age = plan.began - token.began;
@@ -90,6 +84,12 @@ Result<std::unique_ptr<store::Rows>> open_rows(Parts& parts,
 }
 
 }  // namespace
+
+std::string prefix_of(const Request& request) {
+  std::string prefix = api::storage_prefix(*request.kind);
+  if (!request.ns.empty()) prefix += request.ns + "/";
+  return prefix;
+}
 
 Result<std::unique_ptr<store::Rows>> newest_rows(Parts& parts,
                                                  const Request& request,
@@ -180,7 +180,8 @@ Result<Next> list_objects(Parts& parts, Exchange& exchange) {
   Result<std::unique_ptr<store::Rows>> rows =
       planned ? open_rows(parts, request, plan) : planned.error();
   if (!rows) {
-    if (!plan.continued || rows.error().code != Code::kExpired) return std::move(rows).error();
+    if (!plan.continued || rows.error().code != Code::kExpired || request.verb != Verb::kList)
+      return std::move(rows).error();
     exchange.fail(expired_continue(), newest_from(*request.kind, plan.after));
     return Next::kDone;
   }

@@ -13,6 +13,8 @@ namespace coracle::apiserver {
 
 Result<Next> list_objects(Parts& parts, Exchange& exchange);
 
+std::string prefix_of(const Request& request);  // of the storage keys of its collection
+
 // The newest state of what a list or watch selects; one name in one namespace is a read of it.
 Result<std::unique_ptr<store::Rows>> newest_rows(Parts& parts,
                                                  const Request& request,

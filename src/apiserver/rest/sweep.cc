@@ -2,7 +2,8 @@
 // DELETE of a collection: the deletes of all objects that match, a bounded number of them at a
 // time, each through the pipeline like any other. The answer is a list as it was before, read from
 // the store's history so that memory does not grow with it; a Status if that forgot it.
-// With a limit, only that page of the list is deleted, as upstream does.
+// With a limit, only that page of the list is deleted, as upstream does. Either answer then has
+// the continue token.
 #include <algorithm>
 #include <utility>
 
@@ -94,9 +95,7 @@ Result<> Sweep::begin() {
 
 Result<> Sweep::open_rows() {
   const Request& request = exchange_.request;
-  std::string prefix = api::storage_prefix(*request.kind);
-  if (!request.ns.empty()) prefix += request.ns + "/";
-  std::unique_ptr<store::Rows> stored = TRY(parts_.store.rows(prefix, last_key_, 0));
+  std::unique_ptr<store::Rows> stored = TRY(parts_.store.rows(prefix_of(request), last_key_, 0));
   rows_ = std::make_unique<ShownRows>(parts_, *request.kind, std::move(stored), *this,
                                       exchange_.response());
   return {};
@@ -174,6 +173,11 @@ void Sweep::settle(Result<> result) {
 void Sweep::answer() {
   Exchange& exchange = exchange_;
   Options& options = exchange.request.options;
+  if (options.limit > 0 && std::cmp_equal(matches_, options.limit)) {
+    const Result<uint64_t> rest = parts_.store.count(prefix_of(exchange.request), last_key_);
+    if (!rest || *rest > 0)
+      exchange.request.next_page = newest_from(*exchange.request.kind, last_key_);
+  }
   if (continued_after_.empty()) {
     options.resource_version = std::to_string(version_);
     options.resource_version_match = "Exact";

@@ -119,6 +119,26 @@ TEST(LargeObjects, ACollectionThatExceedsTheWatchHistoryIsDeletedWhole) {
     EXPECT_EQ(bench.get(join({kRevisions, name}))->status, 404) << name;
 }
 
+TEST(LargeObjects, ADeletedPageThatExceedsTheWatchHistoryHasAContinueToken) {
+  constexpr std::string_view kRevisions = "/apis/apps/v1/namespaces/default/controllerrevisions";
+  Bench bench;
+  for (const char name : std::string_view("abcdefghi")) {
+    bench.create(kRevisions, join({R"({"metadata":{"name":")",
+                                   {&name, 1},
+                                   R"("},"data":{"a":")",
+                                   std::string(1'500'000, 'x'),
+                                   "\"}}"}));
+  }
+  std::string token;
+  for (const size_t left : {6u, 3u, 0u}) {
+    const auto page = bench.remove(join({kRevisions, "?limit=3&continue=", token}));
+    ASSERT_EQ(page->status, 200) << page->message();
+    token = page->json()["metadata"]["continue"].string();
+    EXPECT_EQ(token.empty(), left == 0);
+    EXPECT_EQ(bench.get(kRevisions)->json()["items"].size(), left);
+  }
+}
+
 TEST(LargeObjects, EscapesDoNotCountAgainstTheSize) {
   Bench bench;
   std::string sent;
