@@ -15,9 +15,21 @@ namespace {
 constexpr size_t kLargeRequestBytes = size_t{1} << 20;
 // What a step takes beside trees: the object's text while it grows, and the indexes of merges.
 constexpr size_t kUncheckedBytesMax = size_t{7} << 20;
+// What the watch history and the store's caches keep after large objects were written.
+constexpr size_t kRetainedBytes = size_t{6} << 20;
 
 size_t bytes_of_copies(json::Node root, size_t count) {
   return count == 0 ? 0 : count * json::extent_of(root).copy_bytes;
+}
+
+size_t unchecked_bytes_of(size_t bytes) {
+  return std::min(bytes / 2, kUncheckedBytesMax);
+}
+
+std::string describe_need(const Parts& parts, std::string_view what, size_t bytes) {
+  return join({"its limit is ", std::to_string(parts.budget.process_bytes_max >> 20), " MiB, and ",
+               what, " needs at least ", std::to_string(bytes >> 20),
+               " MiB beside the daemon itself"});
 }
 
 }  // namespace
@@ -42,15 +54,27 @@ size_t estimated_tree_bytes(std::string_view text) {
 
 Result<> check_free_memory(const Parts& parts, const Request& request, size_t next_bytes) {
   const size_t bytes = held_bytes(request) + next_bytes;
-  const size_t unchecked_bytes = std::min(bytes / 2, kUncheckedBytesMax);
+  const size_t unchecked_bytes = unchecked_bytes_of(bytes);
   if (bytes < kLargeRequestBytes || parts.budget.has_free_memory(next_bytes + unchecked_bytes))
     return {};
+  const std::string need = describe_need(parts, "the request", bytes + unchecked_bytes);
+  if (!parts.budget.fits_when_idle(bytes + unchecked_bytes))
+    return fail(Code::kTooLarge, "the server has too little memory for this request: " + need);
   return fail(Code::kTooManyRequests,
-              join({"the server has too little free memory for this request: its limit is ",
-                    std::to_string(parts.budget.process_bytes_max >> 20),
-                    " MiB, and the request needs at least ",
-                    std::to_string((bytes + unchecked_bytes) >> 20),
-                    " MiB; try again later, or delete smaller objects first"}));
+              join({"the server has too little free memory for this request: ", need,
+                    "; try again later, or delete smaller objects first"}));
+}
+
+Result<> check_deletable(const Parts& parts, const Request& request) {
+  const std::string_view text = request.effect.text;
+  const bool is_from_client = !request.http.path.empty();
+  if (request.stored && (!is_from_client || text.size() <= request.stored->text().size()))
+    return {};
+  const size_t trees = kTreesOfChangedObject * estimated_tree_bytes(text);
+  const size_t bytes = trees + unchecked_bytes_of(trees) + kRetainedBytes;
+  if (trees < kLargeRequestBytes || parts.budget.fits_when_idle(bytes)) return {};
+  return fail(Code::kTooLarge, "the server has too little memory for this object: " +
+                                   describe_need(parts, "deleting the object", bytes));
 }
 
 Result<> check_memory(const Parts& parts, const Request& request, TreeCopies next) {

@@ -22,13 +22,18 @@ struct TreeCopies {
 inline constexpr TreeCopies kValidatingCopies{.object = 1, .old = 1};
 inline constexpr TreeCopies kMutatingCopies{.object = 4, .old = 1};
 
+// Patches, deletes, bindings and evictions change a copy of the stored object.
+inline constexpr size_t kTreesOfChangedObject = 2;
+
 size_t held_bytes(const Request& request);
 size_t estimated_values(std::string_view text);  // of JSON, YAML or protobuf
 size_t estimated_tree_bytes(std::string_view text);
 
-// 429 if the server lacks the free memory for the next step.
+// 429 if the server lacks the free memory for the next step, and 413 if it would even when idle.
 Result<> check_free_memory(const Parts& parts, const Request& request, size_t next_bytes);
 // The same, but 413 beyond the fixed limit.
 Result<> check_memory(const Parts& parts, const Request& request, TreeCopies next);
+// 413 if a write stores or grows an object that this server could not delete again.
+Result<> check_deletable(const Parts& parts, const Request& request);
 
 }  // namespace coracle::apiserver

@@ -13,6 +13,9 @@ constexpr size_t kUnauthenticatedBytesMin = size_t{3} << 20;
 constexpr size_t kAgentBytes = 112 * 1024;
 constexpr size_t kAgentWatches = 16;
 
+constexpr uint64_t kOverheadBytes = uint64_t{4} << 20;  // code, page tables and socket buffers
+constexpr uint64_t kIdleHeapBytes = uint64_t{4} << 20;
+
 // `count` for each 16 MiB.
 size_t scaled(size_t count, size_t memory_bytes) {
   return count * (memory_bytes >> 20) / (kMemoryBytesMin >> 20);
@@ -66,10 +69,13 @@ Budget::Budget(port::Clock& clock, size_t memory_bytes)
       dns_queries(clock, {"dns_queries", "DNS queries being forwarded", 192, 0, 0}) {}
 
 bool Budget::has_free_memory(uint64_t bytes) const {
-  constexpr uint64_t kOtherBytes = uint64_t{4} << 20;  // code, page tables and socket buffers
   if (process_fits_in == nullptr) return true;
-  return bytes + kOtherBytes < process_bytes_max &&
-         process_fits_in(process_bytes_max - kOtherBytes - bytes);
+  return bytes + kOverheadBytes < process_bytes_max &&
+         process_fits_in(process_bytes_max - kOverheadBytes - bytes);
+}
+
+bool Budget::fits_when_idle(uint64_t bytes) const {
+  return process_fits_in == nullptr || bytes + kOverheadBytes + kIdleHeapBytes <= process_bytes_max;
 }
 
 // Beyond agent_bytes_max they use the reserve, and then a part of what is meant for users.

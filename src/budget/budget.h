@@ -37,7 +37,8 @@ struct Budget {
   // Whether the process can take `bytes` more now, beside all that it has, charged or not. This
   // asks the kernel, so it is only for large allocations.
   bool has_free_memory(uint64_t bytes) const;
-  uint64_t process_bytes_max = 0;                     // the RAM or the cgroup's limit
+  bool fits_when_idle(uint64_t bytes) const;  // whether it could in a daemon that holds nothing
+  uint64_t process_bytes_max = 0;             // the RAM or the cgroup's limit
   bool (*process_fits_in)(uint64_t bytes) = nullptr;  // null: there is no such limit
 
   Pool memory;

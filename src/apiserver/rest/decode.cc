@@ -358,8 +358,8 @@ Result<> load_stored(Parts& parts, Request& request) {
     return conflict(qualified_resource(request.group, request.resource), request.name,
                     kObjectModified);
   }
-  // Patches, deletes, bindings and evictions change a copy.
-  const size_t trees = request.verb == Verb::kGet || request.verb == Verb::kUpdate ? 1 : 2;
+  const size_t trees =
+      request.verb == Verb::kGet || request.verb == Verb::kUpdate ? 1 : kTreesOfChangedObject;
   TRY(check_free_memory(parts, request, trees * estimated_tree_bytes(request.stored->text())));
   request.old = request.stored->parse(request.old_tree);
   return {};

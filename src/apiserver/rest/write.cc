@@ -149,6 +149,7 @@ Result<Next> plan_write(Parts& parts, Exchange& exchange) {
     request.effect.text = api::normal_text(*request.kind, request.object);
   }
   TRY(check_object_limits(request));
+  TRY(check_deletable(parts, request));
   TRY(admit_large_pod(parts, request));
   TRY(parts.resident.admit(parts, request));
   if (request.stored && is_same_content(parts, request)) {

@@ -194,6 +194,31 @@ TEST_F(RequestMemoryTest, ALargeWriteIsRefusedWhileMemoryIsShort) {
   EXPECT_EQ(bench_.remove(path)->status, 200);
 }
 
+TEST_F(RequestMemoryTest, ASmallServerStoresOnlyWhatItCanDelete) {
+  const std::string path = join({kTemplates, "/a"});
+  set_used_memory(8);
+  bench_.budget.process_bytes_max = 32 << 20;
+  size_t refusals = 0;
+  for (size_t count = 10'000; count <= 40'000; count += 5'000) {
+    const int status = apply(with_variables(count))->status;
+    if ((status == 413 || status == 429) && count > 10'000) {
+      refusals += status == 413;
+      continue;
+    }
+    ASSERT_EQ(status, 201) << count;
+    EXPECT_EQ(bench_.remove(path)->status, 200) << count;
+  }
+  EXPECT_GT(refusals, 0u);
+}
+
+TEST_F(RequestMemoryTest, ARequestThatCanNeverFitIsNotToBeRetried) {
+  set_used_memory(3);
+  bench_.budget.process_bytes_max = 32 << 20;
+  const auto refused = bench_.create(kTemplates, with_variables(95'000));
+  EXPECT_EQ(refused->status, 413);
+  EXPECT_NE(refused->message().find("its limit is 32 MiB"), std::string_view::npos);
+}
+
 TEST_F(RequestMemoryTest, OrdinaryWritesPassWhileMemoryIsShort) {
   set_used_memory(63);
   EXPECT_EQ(apply(with_variables(500))->status, 201);
