@@ -93,4 +93,12 @@ void log_api_error(std::string_view message,
        format_line(format_line(message, fields), {kv("error", error.message)}));
 }
 
+void RetryErrorLog::log(Mono now, std::string_view message, const Error& error) {
+  constexpr Duration kRepeatAfter = minutes(10);
+  if (logged_code_ == error.code && now - logged_at_ < kRepeatAfter) return;
+  logged_code_ = error.code;
+  logged_at_ = now;
+  log_api_error(message, error);
+}
+
 }  // namespace coracle

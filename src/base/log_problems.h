@@ -4,10 +4,12 @@
 #pragma once
 
 #include <initializer_list>
+#include <optional>
 #include <string_view>
 
 #include "base/log.h"
 #include "base/result.h"
+#include "base/time.h"
 
 namespace coracle {
 
@@ -22,5 +24,15 @@ void log_unreported(std::string_view message, std::initializer_list<LogField> fi
 void log_api_error(std::string_view message,
                    const Error& error,
                    std::initializer_list<LogField> fields = {});
+
+// The same for a request that is retried: one kind of error is logged every ten minutes.
+class RetryErrorLog {
+ public:
+  void log(Mono now, std::string_view message, const Error& error);
+
+ private:
+  std::optional<Code> logged_code_;
+  Mono logged_at_;
+};
 
 }  // namespace coracle

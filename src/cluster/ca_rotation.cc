@@ -6,7 +6,6 @@
 #include "api/credential_records.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "base/log_problems.h"
 #include "cluster/instance_book.h"
 #include "pki/digest.h"
 #include "pki/envelope.h"
@@ -278,7 +277,8 @@ void CaRotation::annotate_nodes(const RotationRecord& record) {
 }
 
 void CaRotation::on_answer(uint64_t, Result<api::ObjectRef> answer) {
-  if (!answer) log_api_error("cluster: cannot annotate a node", answer.error());
+  if (!answer)
+    error_log_.log(context_.clock.now(), "cluster: cannot annotate a node", answer.error());
   if (--annotating_ == 0) wake(answer ? Duration{} : kRetryAfter);
 }
 

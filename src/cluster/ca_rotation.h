@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "base/log_problems.h"
 #include "cluster/identity_updater.h"
 #include "cluster/join/token_secret_renewal.h"
 #include "cluster/record_update.h"
@@ -85,6 +86,7 @@ class CaRotation final : RecordUpdate::Editor,
   Mono wake_at_;
   size_t annotating_ = 0;
   bool again_ = false;  // something happened while the update ran
+  RetryErrorLog error_log_;
 };
 
 }  // namespace coracle::cluster

@@ -114,8 +114,7 @@ void InstanceBook::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   // The node's next request repeats the write, and a lost quorum is reported elsewhere.
   const Code code = answer.error().code;
   if (code == Code::kUnavailable || code == Code::kTimeout || code == Code::kNotFound) return;
-  LOG(kWarn, "daemon: cannot record the instance ID of a node",
-      kv("error", answer.error().message));
+  error_log_.log(clock_.now(), "daemon: cannot record the instance ID of a node", answer.error());
 }
 
 }  // namespace coracle::cluster

@@ -14,6 +14,7 @@
 
 #include "api/client.h"
 #include "api/object.h"
+#include "base/log_problems.h"
 #include "base/result.h"
 #include "cluster/report/node_warnings.h"
 #include "port/clock.h"
@@ -58,6 +59,7 @@ class InstanceBook final : api::Caller {
   port::Clock& clock_;
   NodeWarnings warnings_;
   std::map<std::string, Known, std::less<>> nodes_;
+  RetryErrorLog error_log_;
 };
 
 }  // namespace coracle::cluster

@@ -5,7 +5,6 @@
 #include "api/network/pod_encryption.h"
 #include "base/blocking.h"
 #include "base/log.h"
-#include "base/log_problems.h"
 #include "cluster/node_identity.h"
 #include "config/node_taints.h"
 
@@ -106,7 +105,8 @@ void RemoteNode::create_node_object() {
 
 void RemoteNode::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   if (!answer && answer.error().code != Code::kAlreadyExists)
-    log_api_error("daemon: cannot register the Node", answer.error());
+    error_log_.log(state_.platform.clock().now(), "daemon: cannot register the Node",
+                   answer.error());
 }
 
 Result<> RemoteNode::start(const Networks& pods) {

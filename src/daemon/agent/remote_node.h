@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 
+#include "base/log_problems.h"
 #include "cluster/report/node_condition.h"
 #include "cluster/report/quarantine_report.h"
 #include "cluster/settings/settings.h"
@@ -62,6 +63,7 @@ class RemoteNode final : public ApiConnection::Node,
   Stage stage_ = Stage::kWaitingForState;
   std::unique_ptr<port::Timer> wait_for_servers_;  // The cache is not used while it is armed.
   std::unique_ptr<port::Timer> create_retry_;
+  RetryErrorLog error_log_;
   std::unique_ptr<cluster::NodeCondition> ignored_options_;
   std::unique_ptr<cluster::QuarantineReport> quarantine_report_;
   std::unique_ptr<LocalNode> node_;

@@ -12,7 +12,6 @@
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/log.h"
-#include "base/log_problems.h"
 #include "base/metrics.h"
 #include "cluster/agent_identity.h"
 #include "cluster/agentless.h"
@@ -334,7 +333,7 @@ void LeaderSide::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
     leases_not_before_ = clock_.now() + kLeaseRetryAfter;
     return;
   }
-  log_api_error("daemon: cannot publish the API server addresses", answer.error());
+  error_log_.log(clock_.now(), "daemon: cannot publish the API server addresses", answer.error());
   published_.clear();
   publish_not_before_ = clock_.now() + kRetryAfter;
   poll_->arm(publish_not_before_);

@@ -10,6 +10,7 @@
 
 #include "api/network/address_pool.h"
 #include "apiserver/local_client.h"
+#include "base/log_problems.h"
 #include "cluster/host.h"
 #include "cluster/server_readiness.h"
 #include "controllers/runner.h"
@@ -99,6 +100,7 @@ class LeaderSide final : store::StandingListener,
   std::map<raft::NodeId, ServerRecord> records_;  // read since they last changed
   uint64_t first_commit_ = 0;                     // of this term
   Mono transfer_not_before_;
+  RetryErrorLog error_log_;
   bool started_ = false;
   bool leading_ = false;
 };

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/csi/retried_write.h"
 
-#include "base/log_problems.h"
 #include "node/surroundings.h"
 
 namespace coracle::node {
@@ -29,7 +28,8 @@ void RetriedWrite::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   }
   // A first failure may be expected, as of a patch of what does not exist yet.
   if (failure_ && answer.error().code != Code::kConflict)
-    log_api_error("node: cannot report the state of CSI drivers or volumes", answer.error());
+    error_log_.log(node_.ports.clock.now(),
+                   "node: cannot report the state of CSI drivers or volumes", answer.error());
   failure_ = answer.error().code;
   timer_->arm(node_.ports.clock.now() + backoff_.next());
 }

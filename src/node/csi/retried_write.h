@@ -7,6 +7,7 @@
 
 #include "api/client.h"
 #include "base/backoff.h"
+#include "base/log_problems.h"
 #include "port/clock.h"
 
 namespace coracle::node {
@@ -35,6 +36,7 @@ class RetriedWrite final : api::Caller, port::Alarm {
   Backoff backoff_{milliseconds(100), seconds(10)};
   bool is_pending_ = false;
   std::optional<Code> failure_;
+  RetryErrorLog error_log_;
 };
 
 }  // namespace coracle::node

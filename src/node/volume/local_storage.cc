@@ -7,7 +7,6 @@
 #include "api/pod/node_terms.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "base/log_problems.h"
 #include "node/volume/claims.h"
 #include "node/volume/volume_directory.h"
 
@@ -181,7 +180,7 @@ void LocalStorage::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   }
   under_way_.clear();
   if (answer.error().code != Code::kConflict && answer.error().code != Code::kNotFound)
-    log_api_error("node: cannot update a PersistentVolume", answer.error());
+    error_log_.log(ports_.clock.now(), "node: cannot update a PersistentVolume", answer.error());
   timer_->arm(ports_.clock.now() + (answer.error().code == Code::kConflict ? seconds(1) : kAgain));
 }
 

@@ -12,6 +12,7 @@
 
 #include "api/client.h"
 #include "api/event_recorder.h"
+#include "base/log_problems.h"
 #include "port/clock.h"
 #include "port/disk.h"
 #include "port/jobs.h"
@@ -62,6 +63,7 @@ class LocalStorage final : api::Caller, port::Alarm {
   std::unique_ptr<port::Timer> timer_;
   std::set<std::string> under_way_;       // names of volumes
   std::map<std::string, bool> checking_;  // volumes in a job; true: it must be repeated
+  RetryErrorLog error_log_;
   port::JobHandle jobs_;
 };
 
