@@ -40,10 +40,11 @@ eval "plain_$plain"
 start_server() { CLOCK_SHIFT=$WORK/h$1/shift LD_PRELOAD=$WORK/shifted.so plain_start_server "$@"; }
 bring_up
 settle
+# The step of the clocks is logged and saved once, so it must come before the window.
+for n in $SERVERS; do jump "$n" $((1800 - $(date +%s) % 1800 - 100)); done
 sleep 75  # what the start left in memory is written after a minute
 declare -A sectors writes flushes
 for n in $SERVERS; do sectors[$n]=$(column "$n" 7) writes[$n]=$(column "$n" 5) flushes[$n]=$(column "$n" 16); done
-for n in $SERVERS; do jump "$n" $((1800 - $(date +%s) % 1800 - 20)); done
 sleep "$WINDOW"
 for n in $SERVERS; do
   awk -v n="$n" -v b=$((($(column "$n" 7) - sectors[$n]) * 512)) -v w=$(($(column "$n" 5) - writes[$n])) \
