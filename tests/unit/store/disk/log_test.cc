@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "port/sim/world.h"
+#include "store/disk/record.h"
 #include "store/entry.h"
 #include "store/ring.h"
 
@@ -71,6 +72,26 @@ TEST_F(LogTest, ReadsBackWhatWasAppendedFromTheStartOrFromAPoint) {
   point.encode(coded);
   ASSERT_NE(open(rest, LogPoint::decode(coded.data())), nullptr);
   EXPECT_EQ(rest.entries, (Lines{"3@1:c"}));
+}
+
+TEST_F(LogTest, RefusesASegmentOfANewerFormatAndLeavesItUnchanged) {
+  constexpr size_t kFormatOffset = 16;
+  Collector none;
+  ASSERT_NE(open(none), nullptr);
+  std::string segment;
+  put_segment_header(segment, {});
+  segment[kFormatOffset] = static_cast<char>(kLogFormat + 1);
+  std::string checksum;
+  put_u32(checksum, crc32c(std::string_view(segment).substr(4)));
+  segment.replace(0, 4, checksum);
+  ASSERT_TRUE(machine.disk().write_file("/log/1", segment, 0600));
+
+  const auto log = Log::open({"/log", 4096, 3}, machine.disk());
+
+  ASSERT_FALSE(log);
+  EXPECT_TRUE(log.error().message.starts_with(
+      join({"the log has format ", std::to_string(kLogFormat + 1), " of a newer release"})));
+  EXPECT_EQ(*machine.disk().read_file("/log/1", 4096), segment);
 }
 
 TEST_F(LogTest, TheLastRecordOfAnIndexCounts) {
