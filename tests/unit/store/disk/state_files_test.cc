@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include "port/sim/disk.h"
 #include "port/sim/world.h"
 
 namespace coracle::store {
@@ -15,7 +14,7 @@ TEST(StateFilesTest, TheCurrentFileIsCompleteAfterAPowerCut) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     SCOPED_TRACE(seed);
     port_sim::World world(seed);
-    port_sim::SimDisk disk(seed, world.machine().clock());
+    port_sim::SimDisk& disk = world.machine().disk();
     ASSERT_TRUE(disk.make_directories("/store", 0700));
     ASSERT_TRUE(disk.replace_file("/store/state.db", "old", 0600));
     ASSERT_TRUE(disk.sync_file_system("/store"));
