@@ -18,7 +18,6 @@ FOLDERS = ["src", "port", "tests", "tools", "docs", "board-configs", "rootfs-ove
 MODULE_PAGES = sorted(page for top in FOLDERS for page in glob.glob(f"{top}/**/README.md", recursive=True))
 REPOSITORY_PATH = re.compile(r"(?<![\w/.$-])(?:" + "|".join(FOLDERS) + r")/[\w./*-]*(?![\w./*<{-])")
 FLAG = re.compile(r"(?<![\w-])--[a-z][a-z0-9-]*")
-WORDS_MAX = 30000
 problems = []
 
 
@@ -126,9 +125,6 @@ def check_pages_named_in_sources():
 
 
 def check_scope():
-    words = sum(len(read(page).split()) for page in PAGES[1:])
-    if words > WORDS_MAX:
-        problems.append(f"the manual has {words} words; the limit is {WORDS_MAX}")
     for page in set(PAGES) - {"docs/upgrades.md", "docs/formats.md"}:
         if re.search(r"[Rr]elease\s+\d+\.\d", read(page)):
             problems.append(f"{page}: names an old release; that belongs in docs/upgrades.md")

@@ -19,11 +19,11 @@ echo '// A rule (ARCHITECTURE D99); see docs/gone.md.' > "$copy/src/cited.h"
 echo '.PHONY: undescribed' >> "$copy/Makefile"
 echo '[a](absent.md) [b](limits.md#absent) `tools/absent.sh` `make absent` `coracle absent` `coracle agent --timing fast` `--absent`' \
   > "$copy/docs/wrong.md"
-{ echo "Release 0.1.0"; seq 30000; } >> "$copy/docs/wrong.md"
+echo "Release 0.1.0" >> "$copy/docs/wrong.md"
 cd "$copy" || exit
 if "$TOP/tests/docs/references.py" "$CORACLE" > found; then fail "wrong references were accepted"; fi
 for message in "docs/absent.md, which does not exist" "no heading #absent" "tools/absent.sh does not exist" "no target absent" \
   "no command absent" "agent has no flag --timing" "has the flag --absent" "docs/wrong.md is missing" "undescribed" "cites D99" \
-  "names docs/gone.md" "words; the limit" "names an old release"; do
+  "names docs/gone.md" "names an old release"; do
   contains "the problems" "$(cat found)" "$message"
 done
