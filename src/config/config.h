@@ -107,6 +107,7 @@ struct Config : ClusterNetworks {
   std::string platform;
   bool cluster_reset = false;
   bool new_ca = false;
+  bool rehearsal = false;  // also set when the store was restored for a rehearsal
   std::string backup_interval;
   std::string backup_dir;
   int64_t backup_retention = 0;

@@ -555,6 +555,11 @@ constexpr Option kOptions[] = {
         .of(kServer)
         .help("create missing CAs and keys although cluster state exists; every agent must then "
               "join again and every kubeconfig be replaced"),
+    OptionRow("rehearsal", &Config::rehearsal)
+        .of(kServer)
+        .flag_only()
+        .help("with restore, or the first start after it: run the restored cluster cut off from "
+              "every network, at all later starts too"),
     OptionRow("secrets-key", "FILE", &Config::secrets_key)
         .of(kBackupCommand | kVolumeCommand)
         .flag_only()
