@@ -27,6 +27,8 @@ struct Key {
 class Visitor {
  public:
   virtual bool visit(const ObjectRef& object) = 0;  // false: stop
+  // The list has left out an object that cannot be read, so it does not prove an absence.
+  virtual void on_unreadable() {}
 
  protected:
   ~Visitor() = default;
@@ -53,18 +55,22 @@ class State {
   ~State() = default;
 };
 
+// False: an unreadable object was left out. A caller that deletes because of the list must wait.
 template <class F>
-void for_each(const State& state, const Kind& kind, std::string_view ns, F&& f) {
+bool for_each(const State& state, const Kind& kind, std::string_view ns, F&& f) {
   struct Each final : Visitor {
     explicit Each(F& g) : g_(g) {}
     bool visit(const ObjectRef& object) override {
       g_(object);
       return true;
     }
+    void on_unreadable() override { is_complete = false; }
     F& g_;
+    bool is_complete = true;
   };
   Each each(f);
   state.list(kind, ns, each);
+  return each.is_complete;
 }
 
 enum class ChangeType : uint8_t { kAdded, kModified, kDeleted };

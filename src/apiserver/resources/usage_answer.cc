@@ -87,7 +87,10 @@ void UsageAnswer::choose() {
     items_[object->key()].object = object;
     nodes_.insert(std::move(node));
   };
-  if (request.name.empty()) return api::for_each(parts_.store, kind, request.ns, take);
+  if (request.name.empty()) {
+    api::for_each(parts_.store, kind, request.ns, take);
+    return;
+  }
   const api::ObjectRef object = parts_.store.get(kind, request.ns, request.name);
   if (object) take(object);
 }
