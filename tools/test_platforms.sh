@@ -18,7 +18,7 @@ build_or_exit tools/deps.sh --only g++-arm-linux-gnueabihf qemu-user-static libc
 build_or_exit tools/boot/deps.sh qemu-system-arm
 {
   run_suite chaos tests/chaos/run.sh "$build" 1
-  run_suite upgrade env RELEASE=eb61e35f QUICK_BUILD=1 tests/upgrade/run.sh "$build" a-live-cluster-is-upgraded
+  run_suite upgrade env RELEASE=22a0b3ce QUICK_BUILD=1 tests/upgrade/run.sh "$build" a-live-cluster-is-upgraded
 } &
 first=$!
 {

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 # Sourced by a case after setup.sh: starts the agent (h7) and the server (h6) of $FIXTURE, which is unpacked in $old. No workload
-# rolls, and the credentials of that release work.
+# rolls, and the credentials of that release work. The array AGENT_OPTIONS may be set.
 own_hosts 6 7
 old=$WORK/$CASE.fixture
 mkdir "$old"
@@ -11,7 +11,7 @@ use_fixed_data_path 6 7
 export KUBECONFIG=$old/kubeconfig
 
 # Before there is a server, the agent runs its Pods from its cache, its images and its claims.
-start_agent 7
+start_agent 7 "${AGENT_OPTIONS[@]}"
 eventually 20 serves_page 7
 eventually 20 serves_claim 7
 

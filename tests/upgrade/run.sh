@@ -6,7 +6,7 @@
 set -euo pipefail
 . "$(dirname "$0")/../lib/runner.sh"
 if [ $# = 1 ] && [ -z "${RELEASE:-}${RELEASED:-}" ]; then
-  for release in 50f4532 eb61e35f; do
+  for release in 50f4532 eb61e35f 22a0b3ce; do
     RELEASE=$release WORK_NAME=upgrade-$release run_part "$TOP/build/upgrade-$release.log" "$0" "$1"
   done
   close_report upgrade
