@@ -79,6 +79,7 @@ std::optional<TarType> type_of(char flag) {
     case '4':
       return TarType::kBlockDevice;
     case '5':
+    case 'D':
       return TarType::kDirectory;
     case '6':
       return TarType::kFifo;
@@ -87,11 +88,27 @@ std::optional<TarType> type_of(char flag) {
   }
 }
 
-// "1700000000.25"
+// Wall counts nanoseconds in 64 bits, which reach from 1678 to 2262.
+Wall clamped_time(int64_t seconds, int64_t nanos = 0) {
+  constexpr int64_t kSecondsMax = INT64_MAX / 1'000'000'000 - 1;
+  return Wall{std::clamp(seconds, -kSecondsMax, kSecondsMax) * 1'000'000'000 + nanos};
+}
+
+// GNU tar writes a time before 1970 in base 256, as a two's complement.
+Wall time_at(const char* field) {
+  if (static_cast<uint8_t>(field[0]) != 0xFF)
+    return clamped_time(static_cast<int64_t>(number_at(field, 12).value_or(0)));
+  uint64_t value = 0;
+  for (size_t i = 4; i < 12; ++i)
+    value = value << 8 | static_cast<uint8_t>(field[i]);
+  return clamped_time(static_cast<int64_t>(value));
+}
+
+// "1700000000.25", "-0.5"
 std::optional<Wall> parse_seconds(std::string_view text) {
   const size_t dot = std::min(text.find('.'), text.size());
   const auto whole = parse_signed(text.substr(0, dot));
-  if (!whole || *whole > (int64_t{1} << 33) || *whole < 0) return std::nullopt;
+  if (!whole) return std::nullopt;
   int64_t nanos = 0;
   int64_t unit = 100'000'000;
   for (const char c : text.substr(std::min(dot + 1, text.size()))) {
@@ -99,10 +116,25 @@ std::optional<Wall> parse_seconds(std::string_view text) {
     nanos += (c - '0') * unit;
     unit /= 10;
   }
-  return Wall{*whole * 1'000'000'000 + nanos};
+  return clamped_time(*whole, text.starts_with('-') ? -nanos : nanos);
+}
+
+// In an incremental archive of GNU tar, a directory lists its entries. Each has a letter before it
+// and a NUL behind it. `is_at_letter` carries the position from one piece of the list to the next.
+bool lists_omitted_file(std::string_view piece, bool& is_at_letter) {
+  bool found = false;
+  for (const char c : piece) {
+    found = found || (is_at_letter && c == 'N');
+    is_at_letter = c == '\0';
+  }
+  return found;
 }
 
 }  // namespace
+
+bool begins_like_tar(std::string_view bytes) {
+  return bytes.size() >= kBlock && checksum_fits(bytes.data());
+}
 
 // What headers before the real one said about it.
 struct TarReader::Extra {
@@ -119,6 +151,7 @@ struct TarReader::Extra {
   bool sparse_map_follows = false;   // at the start of the content (format 1.0)
   bool has_more_attributes = false;
   bool has_text_acl = false;
+  bool omits_files = false;
 
   Result<> take(std::string_view key, std::string_view value);
   Result<> take_sparse(std::string_view key, std::string_view value);
@@ -150,6 +183,8 @@ Result<> TarReader::Extra::take(std::string_view key, std::string_view value) {
   if (key == "uid") uid = parse_unsigned(value);
   if (key == "gid") gid = parse_unsigned(value);
   if (key == "mtime") modified = parse_seconds(value);
+  if (bool is_at_letter = true; key == "GNU.dumpdir")
+    omits_files = lists_omitted_file(value, is_at_letter);
   if (key.starts_with(kSparse)) return take_sparse(key.substr(kSparse.size()), value);
   if (key == "SCHILY.acl.default" ||
       (key == "SCHILY.acl.access" && value.find("mask:") != std::string_view::npos))
@@ -178,6 +213,7 @@ Result<bool> TarReader::next(TarEntry& entry) {
       const auto type = type_of(flag);
       if (!type) return fail(Code::kBadRequest, join({"tar entry of unknown type: ", entry.name}));
       entry.type = *type;
+      if (flag == 'D') extra.omits_files = TRY(read_directory_list(entry.size));
       break;
     }
   }
@@ -192,6 +228,7 @@ Result<bool> TarReader::next(TarEntry& entry) {
   entry.attributes = std::move(extra.attributes);
   entry.has_more_attributes = extra.has_more_attributes;
   entry.has_text_acl = extra.has_text_acl;
+  entry.omits_files = extra.omits_files;
   if (entry.type != TarType::kFile) entry.size = 0;
   if (entry.size > kTarFileBytesMax || entry.name.size() > kPathBytesMax ||
       entry.link.size() > kPathBytesMax)
@@ -201,6 +238,19 @@ Result<bool> TarReader::next(TarEntry& entry) {
   TRY(set_extents(entry, extra));
   entry.offset = at_;
   return true;
+}
+
+Result<bool> TarReader::read_directory_list(uint64_t size) {
+  content_left_ = size;
+  padding_left_ = (kBlock - size % kBlock) % kBlock;
+  bool omits_files = false;
+  std::array<char, kBlock> piece;
+  for (bool is_at_letter = true; content_left_ > 0;) {
+    const size_t got = TRY(read(piece.data(), piece.size()));
+    omits_files = lists_omitted_file({piece.data(), got}, is_at_letter) || omits_files;
+  }
+  TRY(skip_content());
+  return omits_files;
 }
 
 Result<> TarReader::set_extents(TarEntry& entry, Extra& extra) {
@@ -283,7 +333,6 @@ Result<bool> TarReader::header(TarEntry& entry, char& flag, Extra& extra) {
   const auto uid = number_at(at + 108, 8);
   const auto gid = number_at(at + 116, 8);
   const auto size = number_at(at + 124, 12);
-  const auto modified = number_at(at + 136, 12);
   if (!mode || !size) return fail(Code::kCorrupt, "tar header with malformed numbers");
   const bool is_ustar = std::string_view(at + 257, 5) == "ustar";
   const std::string_view prefix = is_ustar && at[262] == '\0' ? text_at(at + 345, 155) : "";
@@ -294,9 +343,7 @@ Result<bool> TarReader::header(TarEntry& entry, char& flag, Extra& extra) {
   entry.uid = static_cast<uint32_t>(uid.value_or(0));
   entry.gid = static_cast<uint32_t>(gid.value_or(0));
   entry.size = *size;
-  entry.modified =
-      Wall{static_cast<int64_t>(std::min<uint64_t>(modified.value_or(0), uint64_t{1} << 33)) *
-           1'000'000'000};
+  entry.modified = time_at(at + 136);
   entry.device_major = static_cast<uint32_t>(number_at(at + 329, 8).value_or(0));
   entry.device_minor = static_cast<uint32_t>(number_at(at + 337, 8).value_or(0));
   flag = at[156];

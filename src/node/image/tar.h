@@ -49,7 +49,10 @@ struct TarEntry {
   uint32_t device_minor = 0;
   bool has_more_attributes = false;  // than kTarAttributesMax
   bool has_text_acl = false;         // of `tar --acls`, which is not read
+  bool omits_files = false;  // A directory of an incremental archive lacks its unchanged files.
 };
+
+bool begins_like_tar(std::string_view bytes);  // Its first 512 bytes are a valid header.
 
 class TarReader {
  public:
@@ -66,6 +69,7 @@ class TarReader {
   Result<bool> header(TarEntry& entry, char& flag, Extra& extra);
   Result<> read_gnu_sparse_map(const char* block, Extra& extra);
   Result<> read_pax_sparse_map(Extra& extra);
+  Result<bool> read_directory_list(uint64_t size);
   Result<> set_extents(TarEntry& entry, Extra& extra);
   Result<> skip_content();
   Result<std::string> small_content(uint64_t size);

@@ -43,6 +43,10 @@ Result<> adapt_archived_entry(TarEntry& entry) {
   if (entry.has_more_attributes) refusal = "more than 64 extended attributes are not supported";
   if (entry.has_text_acl && !has_binary_acl)
     refusal = "ACLs in the format of `tar --acls` are not supported; use `tar --xattrs` instead";
+  if (entry.omits_files)
+    refusal =
+        "this incremental archive lacks the files that had not changed; unpack the whole series "
+        "with tar, and import an archive of the result";
   if (refusal != nullptr) return fail(Code::kBadRequest, refusal);
   return {};
 }

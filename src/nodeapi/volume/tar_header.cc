@@ -74,6 +74,21 @@ std::string sparse_map(const node::TarEntry& entry) {
   return map;
 }
 
+// The field holds whole seconds from 1970 to 2242. Any other time also gets a record.
+void set_modified(HeaderBlock& header, Wall at) {
+  constexpr uint64_t kFieldMax = (uint64_t{1} << 33) - 1;
+  const bool is_negative = at.ns < 0;
+  const uint64_t nanos =
+      is_negative ? 0 - static_cast<uint64_t>(at.ns) : static_cast<uint64_t>(at.ns);
+  const uint64_t whole = nanos / kNanosPerSecond;
+  header.set_number(136, 11, is_negative ? 0 : std::min(whole, kFieldMax));
+  std::string fraction;
+  if (nanos % kNanosPerSecond != 0)
+    fraction = std::to_string(kNanosPerSecond + nanos % kNanosPerSecond).replace(0, 1, ".");
+  if (is_negative || whole > kFieldMax || !fraction.empty())
+    header.add_record("mtime", join({is_negative ? "-" : "", std::to_string(whole), fraction}));
+}
+
 std::string attribute_key(std::string_view name) {
   std::string key = "SCHILY.xattr.";
   for (const char& c : name)
@@ -100,17 +115,11 @@ std::string tar_header(const node::TarEntry& entry) {
     header.add_record("GNU.sparse.name", name);
     header.add_record("GNU.sparse.realsize", std::to_string(entry.size));
   }
-  const auto modified = static_cast<uint64_t>(std::max<int64_t>(entry.modified.ns, 0));
   header.set_number(100, 7, entry.mode);
   header.set_number(108, 7, entry.uid, "uid");
   header.set_number(116, 7, entry.gid, "gid");
   header.set_number(124, 11, map.size() + stored, "size");
-  header.set_number(136, 11, modified / kNanosPerSecond);
-  if (modified % kNanosPerSecond != 0) {
-    std::string fraction = std::to_string(kNanosPerSecond + modified % kNanosPerSecond);
-    fraction[0] = '.';
-    header.add_record("mtime", std::to_string(modified / kNanosPerSecond) + fraction);
-  }
+  set_modified(header, entry.modified);
   header.set_text(157, join({entry.type == node::TarType::kHardLink ? "./" : "", entry.link}),
                   "linkpath");
   header.set_number(329, 7, entry.device_major);
