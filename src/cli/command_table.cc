@@ -72,6 +72,9 @@ constexpr Form kVolumeForms[] = {
     {"export", "CLAIM FILE", "write the files of a claim to a tar archive"},
     {"import", "CLAIM FILE", "replace the files of a claim with those of an archive"},
     {"move", "CLAIM", "move a claim and its Pods to the node that --to names"},
+    {"kept", "", "list the data that nodes keep of deleted and replaced claims", kHasJson},
+    {"recover", "CLAIM [ID]", "bring kept data back into a claim, by default its newest"},
+    {"discard", "ID", "delete kept data now"},
 };
 constexpr Form kUpdateForms[] = {
     {"status", "[PLAN]", "show the progress of firmware updates", kHasJson}};
@@ -153,8 +156,10 @@ constexpr Verb kVerbs[] = {
      kImage | kListingCommand | kRemote, run_image},
     {"volume", kVolumeForms, "list, export, import and move claims",
      "FILE may be - for standard input or output, and `import` takes an s3:// URL.\n"
-     "`import` and `move` delete the claim's Pods once the new copy is nearly ready. A move "
-     "continues without the command; to cancel it, move the claim to its present node.",
+     "`import`, `recover` and `move` evict the claim's Pods once the new copy is nearly ready. "
+     "Replaced data and those of a deleted claim are kept for a day, unless the disk needs the "
+     "space. A move continues without the command; to cancel it, move the claim to its present "
+     "node.",
      kVolumeCommand | kListingCommand | kApiCommand, run_volume},
     {"update", kUpdateForms, "follow UpdatePlans", "", kApiCommand | kListingCommand, run_update},
     {"status", kReportForms, "show the leader, quorum, servers, nodes and Pods",
@@ -198,7 +203,10 @@ constexpr Verb kVerbs[] = {
 
 bool takes_operands(const Form& form, size_t count) {
   if (form.operands.empty()) return count == 0;
-  if (!form.operands.starts_with('[')) return count == split(form.operands, ' ').size();
+  if (!form.operands.starts_with('[')) {
+    const size_t most = split(form.operands, ' ').size();
+    return count == most || (count + 1 == most && form.operands.ends_with(']'));
+  }
   return count <= 1 || form.operands.find("...") != std::string_view::npos;
 }
 

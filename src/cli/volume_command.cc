@@ -5,6 +5,7 @@
 #include "cli/printable.h"
 #include "cli/s3_source.h"
 #include "cli/status_device.h"
+#include "cli/volume/archive_upload.h"
 #include "cli/volume/commands.h"
 
 namespace coracle::cli {
@@ -16,6 +17,9 @@ Result<> run_on_claim(VolumeApi& api, const std::vector<std::string>& words, con
   if (words[1].find('/') != std::string::npos)
     return fail(Code::kBadRequest, "give only the claim's name, and its namespace with -n");
   Claim claim(api, ns, words[1]);
+  if (words[0] == "recover")
+    return recover_claim(api, claim, words.size() > 2 ? words[2] : "", config);
+  if (words[0] == "import") TRY(check_archive_location(words[2]));
   TRY(claim.load());
   if (words[0] == "move") return move_claim(api, claim, config);
   if (words[0] == "export" && is_s3_url(words[2]))
@@ -27,6 +31,16 @@ Result<> run_on_claim(VolumeApi& api, const std::vector<std::string>& words, con
   S3Source backup = TRY(open_claim_backup(api.machine(), config, words[2], ns, words[1]));
   print_error("reading " + printable(backup.url) + "\n");
   return import_claim(api, claim, {std::move(backup.bytes), backup.size}, config);
+}
+
+Result<> run_volume_subcommand(VolumeApi& api,
+                               const std::vector<std::string>& words,
+                               const Config& config) {
+  if (words[0] == "ls") return list_claims(api, config);
+  if (words[0] == "kept") return list_kept_data(api, config);
+  return (words[0] == "discard" ? discard_kept_data(api, words[1])
+                                : run_on_claim(api, words, config))
+      .with("cannot " + words[0] + " " + words[1]);
 }
 
 }  // namespace
@@ -42,10 +56,7 @@ Result<int> run_volume(const Arguments& arguments) {
     TRY(refuse_on_agent(machine.disk(), config));
   const std::unique_ptr<ApiSession> session = TRY(ApiSession::open(machine, config));
   VolumeApi api(machine, *session);
-  const Result<> done =
-      words[0] == "ls"
-          ? list_claims(api, config)
-          : run_on_claim(api, words, config).with("cannot " + words[0] + " " + words[1]);
+  const Result<> done = run_volume_subcommand(api, words, config);
   if (done) return 0;
   return fail(done.error().code, printable(done.error().message));  // Pods choose the file names.
 }

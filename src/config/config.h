@@ -142,6 +142,7 @@ struct Config : ClusterNetworks {
   bool no_browser = false;
   std::string claim_namespace;
   std::string target_node;
+  bool disable_eviction = false;
   std::string output;
   std::string format;
 

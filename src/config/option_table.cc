@@ -587,12 +587,17 @@ constexpr Option kOptions[] = {
         .of(kVolumeCommand)
         .letter('n')
         .flag_only()
-        .computed_default("default; with ls, all")
+        .computed_default("default; with ls and kept, all")
         .help("namespace of the claim"),
     OptionRow("to", "NODE", &Config::target_node)
         .of(kVolumeCommand)
         .flag_only()
         .help("with move and import: node that gets the data"),
+    OptionRow("disable-eviction", &Config::disable_eviction)
+        .of(kVolumeCommand)
+        .flag_only()
+        .help("with move, import and recover: delete the claim's Pods although a disruption budget "
+              "forbids it; `move --force` implies this"),
     OptionRow("context", "NAME", &Config::context)
         .of(kApiCommand)
         .flag_only()

@@ -196,6 +196,16 @@ api::Call update_call(const Parsed& object, api::Subresource subresource) {
   return call;
 }
 
+api::Call eviction_call(const api::Object& pod) {
+  api::Call call;
+  call.key = {&api::kPod, std::string(pod.ns()), std::string(pod.name())};
+  call.subresource = api::Subresource::kEviction;
+  call.body =
+      join({R"({"kind":"Eviction","apiVersion":"policy/v1","metadata":{"name":")", pod.name(),
+            R"("},"deleteOptions":{"preconditions":{"uid":")", pod.uid(), R"("}}})"});
+  return call;
+}
+
 api::Call delete_call(const api::Object& object) {
   api::Call call;
   call.verb = api::CallVerb::kDelete;

@@ -93,6 +93,7 @@ std::vector<Parsed> claim(const Now& now,
 api::Call merge_patch_call(const Parsed& object, std::string body);
 api::Call update_call(const Parsed& object, api::Subresource subresource = api::Subresource::kNone);
 api::Call delete_call(const api::Object& object);
+api::Call eviction_call(const api::Object& pod);
 // Before all other calls: one of them that is refused must not keep it from being written.
 void write_status_first(api::Plan& plan, const Parsed& object);
 void look_again(api::Plan& plan, Duration after);  // at the latest

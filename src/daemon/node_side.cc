@@ -20,6 +20,7 @@
 #include "node/replication/replicated_volumes.h"
 #include "node/update/updater.h"
 #include "port/linux/block_devices.h"
+#include "port/linux/nfs.h"
 #include "port/linux/plugin_host.h"
 #include "port/linux/sandbox/sandbox.h"
 
@@ -110,6 +111,7 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
       node::DevicePorts{ports.clock, ports.disk, ports.network, ports.queues, files, ports.budget},
       clients.node, std::move(devices));
   chosen.devices = devices_.get();
+  chosen.nfs = &port_linux::nfs_client();
   attachments_ = make_attachments(machine_, config_, layout);
   attachments_->use_pod_ranges_of(clients.proxy.state());
   chosen.attachments = attachments_.get();

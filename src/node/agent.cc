@@ -54,6 +54,7 @@ Result<> Agent::start() {
   node_.gate.wait_for_quorum();
   remove_orphans(node_);
   node_.storage.look_at_all();
+  node_.kept.look_at_all();
   node_.images.start_importing();
   LOG(kInfo, "node: started", kv("name", node_.options.node_name),
       kv("pods", node_.pods.all().size()), kv("images", node_.images.store().all().size()));
@@ -65,6 +66,7 @@ void Agent::confirm() {
   node_.gate.confirm();
   intake_.on_state_confirmed();
   node_.volumes.on_volumes_changed();
+  node_.kept.look_at_all();
   if (node_.options.devices != nullptr) node_.options.devices->schedule();
 }
 
@@ -97,6 +99,7 @@ void Agent::on_change(const api::Change& change) {
   } else if (&object.kind() == &api::kPersistentVolume) {
     node_.pods.on_object_changed(object);
     if (change.type != api::ChangeType::kDeleted) node_.storage.look(change.after);
+    node_.kept.on_volume_changed(change);
   } else if (api::is_attachment_kind(object.kind())) {
     for (const auto& [uid, actor] : node_.pods.all())
       actor->interfaces().on_definition_changed(object);

@@ -80,6 +80,7 @@ class Agent final : public api::PodLogs,
   size_t pods() const { return actors().size(); }
   const PodActors& actors() const { return node_.pods.all(); }
   const Surroundings& surroundings() const { return node_; }
+  Surroundings& surroundings() { return node_; }
 
  private:
   void on_change(const api::Change& change) override;

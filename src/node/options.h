@@ -14,6 +14,7 @@
 #include "node/image/collector.h"
 #include "node/image/registry/registry_session.h"
 #include "node/volume/kubelet_directory.h"
+#include "port/nfs.h"
 #include "port/runtime.h"
 
 namespace coracle::node {
@@ -48,6 +49,7 @@ struct AgentOptions {
   // names no IPv6 address gets the first that the links have, if pods have some, too.
   std::string node_ip;
   std::vector<Ip> external_ips;
+  port::NfsClient* nfs = nullptr;          // null: NFS claims cannot be exported or imported
   Devices* devices = nullptr;              // outlives the agent; null: containers get none
   Attachments* attachments = nullptr;      // outlives the agent; null: no second interfaces
   std::string runtime_version;             // of crun: "1.8.1"

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/surroundings.h"
 
+#include "node/volume/kept_store.h"
+
 namespace coracle::node {
 
 ImageOptions image_options(port::Disk& disk, const AgentOptions& options) {
@@ -10,7 +12,8 @@ ImageOptions image_options(port::Disk& disk, const AgentOptions& options) {
           .platform = read_platform(disk),
           .registries = options.registries,
           .collection = options.image_collection,
-          .eviction = options.eviction};
+          .eviction = options.eviction,
+          .spare = std::make_shared<KeptStore>(disk, options)};
 }
 
 Surroundings::Surroundings(api::Client& api_client,
@@ -40,11 +43,6 @@ Surroundings::Surroundings(api::Client& api_client,
       cgroups(disk, options.cgroup_mount, options.cgroup_parent),
       addresses(options.pod_cidr),
       link_names(options.bridge, options.has_connman_link_names),
-      storage(client,
-              {ports.clock, disk, ports.volume_queue()},
-              events,
-              options.node_name,
-              data_directory),
       link_removals(ports.queues.create("pod-links", port::Priority::kNormal)) {}
 
 }  // namespace coracle::node

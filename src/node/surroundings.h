@@ -26,6 +26,7 @@
 #include "node/runtime/links.h"
 #include "node/start_gate.h"
 #include "node/step_queue.h"
+#include "node/volume/kept_data.h"
 #include "node/volume/local_storage.h"
 #include "node/volume/node_volumes.h"
 #include "port/clock.h"
@@ -85,8 +86,9 @@ struct Surroundings : NodeFiles {
   Cgroups cgroups;
   Addresses addresses;
   PodLinkNames link_names;
-  LocalStorage storage;
   NodeVolumes volumes{*this};
+  KeptData kept{*this};
+  LocalStorage storage{*this};
   std::unique_ptr<port::JobQueue> link_removals;  // The kernel waits for RCU in each.
 };
 

@@ -45,8 +45,12 @@ constexpr RemoteCommand kRemoteCommands[] = {
     {"image", "prune", "", Trait::kPerDevice},
     {"volume", "ls", "namespace output", Trait::kDirect | Trait::kReadOnly},
     {"volume", "export", "namespace", Trait::kDirect | Trait::kDownloads, 1},
-    {"volume", "import", "namespace to force", Trait::kDirect | Trait::kUploads, 1},
-    {"volume", "move", "namespace to force", Trait::kDirect, 1},
+    {"volume", "import", "namespace to force disable-eviction", Trait::kDirect | Trait::kUploads,
+     1},
+    {"volume", "move", "namespace to force disable-eviction", Trait::kDirect, 1},
+    {"volume", "kept", "namespace output", Trait::kDirect | Trait::kReadOnly},
+    {"volume", "recover", "namespace force disable-eviction", Trait::kDirect, 2},
+    {"volume", "discard", "", Trait::kDirect, 1},
 };
 
 bool is_allowed_flag(const RemoteCommand& command, std::string_view argument) {

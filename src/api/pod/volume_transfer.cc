@@ -56,6 +56,8 @@ VolumeTransfer transfer_of(json::Node volume) {
   transfer.from = record["from"].string();
   transfer.to = record["to"].string();
   transfer.error = record["error"].string();
+  transfer.source = record["source"].string();
+  transfer.ignores_budgets = record["ignoresBudgets"].boolean();
   transfer.phase = TransferPhase::kUnknown;
   if (kind == std::size(kTransferKinds) || phase == std::size(kTransferPhases) ||
       transfer.id.empty() || transfer.id.size() > kTransferIdBytesMax || !from_hex(transfer.id))
@@ -75,6 +77,8 @@ void write_transfer(json::Node patch, const VolumeTransfer& transfer) {
   record.set("to", transfer.to);
   record.set("phase", phase_name(transfer.phase));
   if (!transfer.error.empty()) record.set("error", transfer.error);
+  if (!transfer.source.empty()) record.set("source", transfer.source);
+  if (transfer.ignores_budgets) record.set("ignoresBudgets", true);
   const json::Node annotations = patch.object("metadata").object("annotations");
   annotations.set(kTransferAnnotation, json::write(record));
   annotations.set_null(kVolumeLocked);
@@ -91,7 +95,8 @@ bool is_step_of_target(json::Node old_volume, json::Node volume, std::string_vie
   const bool was_locked{old_volume["metadata"]["annotations"][kVolumeLocked]};
   const bool is_locked{volume["metadata"]["annotations"][kVolumeLocked]};
   return before.to == node && after.to == node && after.id == before.id &&
-         after.kind == before.kind && after.from == before.from &&
+         after.kind == before.kind && after.from == before.from && after.source == before.source &&
+         (before.ignores_budgets || !after.ignores_budgets) &&
          may_target_advance(before.phase, after.phase) && is_locked == after.locks_volume() &&
          (was_locked || after.phase != TransferPhase::kVerified);
 }
@@ -99,10 +104,12 @@ bool is_step_of_target(json::Node old_volume, json::Node volume, std::string_vie
 std::string_view unsupported_volume_type(json::Node volume) {
   const json::Node spec = volume["spec"];
   if (spec["volumeMode"].string() == "Block") return "block";
-  if (spec["local"] || spec["csi"]["driver"].string() == kReplicatedDriver) return {};
+  if (spec["local"] || spec["nfs"] || spec["csi"]["driver"].string() == kReplicatedDriver)
+    return {};
   if (spec["csi"]) return "CSI";
-  if (spec["nfs"]) return "NFS";
-  return spec["hostPath"] ? "hostPath" : "network";
+  if (!spec["hostPath"]) return "network";
+  // Without an affinity, each node has another directory at that path.
+  return spec["nodeAffinity"]["required"] ? "" : "unpinned hostPath";
 }
 
 bool is_served_by(json::Node volume, json::Node node) {
@@ -112,7 +119,15 @@ bool is_served_by(json::Node volume, json::Node node) {
            (record->primary.empty() ? is_condition_true(node["status"], "Ready")
                                     : record->primary == name);
   }
-  return any_term_matches(volume["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"], node);
+  const json::Node required = volume["spec"]["nodeAffinity"]["required"];
+  const bool matches = any_term_matches(required["nodeSelectorTerms"], node);
+  if (!volume["spec"]["nfs"]) return matches;
+  return (matches || !required) && is_condition_true(node["status"], "Ready");
+}
+
+std::string_view pinned_host(json::Node volume) {
+  const json::Node term = volume["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"].first();
+  return term["matchExpressions"].first()["values"].first().string();
 }
 
 bool is_movable(json::Node volume) {
@@ -127,6 +142,7 @@ bool is_bound_user(json::Node pod, std::string_view claim) {
 }
 
 bool has_mounted_volumes(json::Node pod) {
+  if (is_condition_true(pod["status"], "PodReadyToStartContainers")) return true;
   for (const std::string_view list : {"initContainerStatuses", "containerStatuses"}) {
     for (const json::Node status : pod["status"][list]) {
       const std::string_view reason = status["state"]["waiting"]["reason"].string();

@@ -14,8 +14,12 @@ namespace coracle::api {
 // Of a claim, "true": it is uploaded with the scheduled backups.
 inline constexpr std::string_view kBackupLabel = "coracle.io/backup";
 inline constexpr std::string_view kTransferAnnotation = "coracle.io/transfer";
+// Of a volume: why the controller cannot stop the claim's Pods. A move stays in Copying meanwhile.
+inline constexpr std::string_view kTransferObstacle = "coracle.io/transfer-obstacle";
 inline constexpr std::string_view kVolumesPath = "/volumes/";  // of the kubelet API
 inline constexpr std::string_view kUploadProtocol = "volume.coracle.io/1";
+// In the length of an upload's frame: it names the folder of the archive that is the claim's root.
+inline constexpr uint32_t kUploadRootFrame = 0x80000000;
 
 enum class TransferKind : uint8_t {
   kMove,
@@ -42,6 +46,8 @@ struct VolumeTransfer {
   std::string from = {};  // names of Nodes
   std::string to = {};
   std::string error = {};
+  std::string source = {};       // Instead of an upload, an import takes these kept data on `to`.
+  bool ignores_budgets = false;  // The Pods are deleted, and not evicted.
 
   bool can_be_cancelled() const {
     return phase >= TransferPhase::kCopying && phase <= TransferPhase::kVerified;
@@ -50,7 +56,15 @@ struct VolumeTransfer {
   bool is_installed() const {
     return phase == TransferPhase::kInstalled || phase == TransferPhase::kCompleted;
   }
+  bool is_over() const {
+    return phase == TransferPhase::kNone || phase == TransferPhase::kCompleted ||
+           phase == TransferPhase::kFailed;
+  }
   bool locks_volume() const;
+  void fail(std::string_view why) {
+    phase = TransferPhase::kFailed;
+    error = why;
+  }
 };
 
 std::string_view phase_name(TransferPhase phase);
@@ -60,10 +74,12 @@ void write_transfer(json::Node patch, const VolumeTransfer& transfer);
 // Whether the annotations change only by a step that `node` may take as the target.
 bool is_step_of_target(json::Node old_volume, json::Node volume, std::string_view node);
 
-// Empty if a node can read and write the files of this volume; otherwise its type, such as "NFS".
+// Empty if a node can read and write the files of this volume; otherwise its type, such as "CSI".
 std::string_view unsupported_volume_type(json::Node volume);
-bool is_served_by(json::Node volume, json::Node node);  // That Node has its files.
-bool is_movable(json::Node volume);                     // The local-path provisioner made it.
+// That Node has its files. Any ready node that an NFS volume allows can mount it.
+bool is_served_by(json::Node volume, json::Node node);
+std::string_view pinned_host(json::Node volume);  // as its node affinity names it
+bool is_movable(json::Node volume);               // The local-path provisioner made it.
 
 // Whether a Pod that has not ended is bound to a node, and names this claim.
 bool is_bound_user(json::Node pod, std::string_view claim);

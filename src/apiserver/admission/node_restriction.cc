@@ -14,6 +14,7 @@
 #include "api/pod/node_terms.h"
 #include "api/pod/volume_transfer.h"
 #include "api/skim.h"
+#include "api/storage/data_history.h"
 #include "api/storage/replication.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/auth/authorizer.h"
@@ -225,11 +226,21 @@ bool only_updates_own_replica(const Request& request, std::string_view node) {
          changes_only_annotations(request, api::kReplication);
 }
 
+// An offer alone moves nothing: the volume's own node must confirm that it has no directory.
+bool only_offers_newer_copy(const Request& request, std::string_view node) {
+  return api::is_movable(request.old) &&
+         request.object["metadata"]["annotations"][api::kNewerCopy].string() == node &&
+         changes_only_annotations(request, api::kNewerCopy);
+}
+
 // Not in upstream, where a node writes no volumes. A node annotates a local-path volume when it has
 // made the directory, and removes the finalizer when it has removed it. The target of a transfer
-// reports its steps, and a node with a replica its state. A node may change nothing else.
+// reports its steps, and a node with a replica its state. After a restore, nodes say who has the
+// data (api/storage/data_history.h). A node may change nothing else.
 Result<> check_volume(Parts& parts, const Request& request, std::string_view node) {
-  if (only_advances_transfer(request, node) || only_updates_own_replica(request, node)) return {};
+  if (only_advances_transfer(request, node) || only_updates_own_replica(request, node) ||
+      only_offers_newer_copy(request, node))
+    return {};
   json::Tree tree;
   const json::Node remaining = tree.detached_array();
   const json::Node before = request.old["metadata"];
@@ -240,7 +251,8 @@ Result<> check_volume(Parts& parts, const Request& request, std::string_view nod
                         remaining.size() < before["finalizers"].size() &&
                         !differs(remaining, request.object["metadata"]["finalizers"]) &&
                         !changes_metadata_except(request, "finalizers");
-  const bool is_allowed = (releases || only_marks_directory_created(request)) &&
+  const bool is_allowed = (releases || only_marks_directory_created(request) ||
+                           changes_only_annotations(request, api::kDirectoryMissing)) &&
                           !differs_except(request.object, request.old, "apiVersion,kind,metadata");
   const api::ObjectRef self = parts.store.get(api::kNode, {}, node);
   const json::Node terms = request.old["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"];

@@ -72,7 +72,8 @@ void use_kubeconfig_defaults(const ApiSession& session,
     config.server = session.url();
     config.given.emplace_back("server");
   }
-  if (config.claim_namespace.empty() && command.subcommand != "ls") {
+  if (config.claim_namespace.empty() && command.subcommand != "ls" &&
+      command.subcommand != "kept") {
     config.claim_namespace = session.default_namespace();
     config.given.emplace_back("namespace");
   }

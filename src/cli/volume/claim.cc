@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/volume/claim.h"
 
+#include <algorithm>
+
 #include "api/pod/claims.h"
 #include "api/pod/node_terms.h"
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/pause.h"
+#include "node/rooted_path.h"
 
 namespace coracle::cli {
 namespace {
@@ -29,6 +32,7 @@ Error refused(std::initializer_list<std::string_view> parts) {
 Claim::Claim(VolumeApi& api, std::string_view ns, std::string name)
     : api_(api),
       name_(std::move(name)),
+      namespace_(ns),
       namespace_path_("/api/v1/namespaces/" + http::percent_encode(ns)),
       path_(join({namespace_path_, "/persistentvolumeclaims/", http::percent_encode(name_)})) {}
 
@@ -40,8 +44,35 @@ Result<> Claim::load() {
   if (phase != "Bound") return {};
   TRY(api_.get_volume(claim_.root["spec"]["volumeName"].string(), volume_));
   const std::string_view type = api::unsupported_volume_type(volume());
-  if (type.empty()) return {};
-  return refused({type, " volumes are not supported"});
+  if (!type.empty())
+    return refused({type, " volumes are not supported",
+                    volume()["spec"]["hostPath"]
+                        ? "; give the PersistentVolume a nodeAffinity that names its node"
+                        : ""});
+  // A node on which a Pod has mounted the share is known to have an NFS client.
+  for (Document page; volume()["spec"]["nfs"] && preferred_node_.empty() &&
+                      TRY(api_.next_page(namespace_path_ + "/pods", page));) {
+    for (const json::Node pod : page.root["items"]) {
+      if (api::is_bound_user(pod, name_) && api::has_mounted_volumes(pod))
+        prefer_node(pod["spec"]["nodeName"].string());
+    }
+  }
+  return {};
+}
+
+Result<> Claim::create(json::Node spec) {
+  json::Tree tree;
+  const json::Node claim = tree.make_object();
+  claim.object("metadata").set("name", name_);
+  claim.set("spec", spec);
+  TRY(api_.post(namespace_path_ + "/persistentvolumeclaims", claim));
+  return load();
+}
+
+json::Node Claim::node() const {
+  const json::Node preferred = volume()["spec"]["nfs"] ? find_node(preferred_node_) : json::Node();
+  if (preferred && api::is_served_by(volume(), preferred)) return preferred;
+  return serving_node(nodes_.root, volume());
 }
 
 Result<> Claim::reload_with_nodes() {
@@ -75,8 +106,11 @@ Result<> Claim::check_readable() {
   if (!volume()) return refused({"the claim is Pending, and has no data yet"});
   if (!node() && is_replicated())
     return refused({"no node with a current replica is ready; see `coracle volume ls`"});
+  if (!node() && volume()["spec"]["nfs"]) return refused({"no node that may mount it is ready"});
   if (!node())
-    return refused({"node ", node_name(), " does not exist; import an archive with --to NODE"});
+    return refused({"node ", node_name(),
+                    " does not exist; look for a copy with `coracle volume kept`, or import an "
+                    "archive with --to NODE"});
   Document status;
   Result<> reached = api_.get_status(node_name(), object_name(volume()), status);
   if (reached || !is_replicated()) return reached;
@@ -97,18 +131,33 @@ Result<> Claim::check_target(std::string_view node, bool is_forced) {
     return refused({"only volumes of the local-path provisioner can change their node"});
   Document answer;
   TRY(api_.get_status(node, name_, answer));
-  if (is_forced) return {};
-  TRY(api_.get(namespace_path_ + "/pods", answer));
-  for (const json::Node pod : answer.root["items"]) {
-    if (api::is_bound_user(pod, name_) && !pod["metadata"]["deletionTimestamp"])
-      TRY(check_pod(pod, target));
+  for (Document page; TRY(api_.next_page(namespace_path_ + "/pods", page));) {
+    for (const json::Node pod : page.root["items"]) {
+      note_mount_paths(pod);
+      if (!is_forced && api::is_bound_user(pod, name_) && !pod["metadata"]["deletionTimestamp"])
+        TRY(check_pod(pod, target));
+    }
   }
   return {};
 }
 
+void Claim::note_mount_paths(json::Node pod) {
+  for (const json::Node volume : pod["spec"]["volumes"]) {
+    if (api::claim_of(volume, object_name(pod)) != name_) continue;
+    for (const json::Node container : pod["spec"]["containers"]) {
+      for (const json::Node mount : container["volumeMounts"]) {
+        std::string path = node::clean_path(mount["mountPath"].string());
+        if (mount["name"].string() == volume["name"].string() && !mount["subPath"] &&
+            !mount["subPathExpr"] && std::ranges::count(mount_paths_, path) == 0)
+          mount_paths_.push_back(std::move(path));
+      }
+    }
+  }
+}
+
 Result<> Claim::check_pod(json::Node pod, json::Node target) const {
   const json::Node spec = pod["spec"];
-  const bool moves = spec["nodeName"].string() != object_name(target);
+  const bool moves = !volume()["spec"]["nfs"] && spec["nodeName"].string() != object_name(target);
   std::string_view problem;
   if (moves && (!api::node_suits(spec, target) ||
                 !api::tolerates_node(spec, target, "NoSchedule|NoExecute")))

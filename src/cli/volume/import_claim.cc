@@ -1,62 +1,34 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include <array>
-
-#include "api/pod/claims.h"
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/pause.h"
-#include "cli/progress_bar.h"
-#include "cli/volume/api_stream.h"
+#include "cli/printable.h"
+#include "cli/volume/archive_upload.h"
 #include "cli/volume/commands.h"
-#include "cli/volume/replicas.h"
-#include "cli/volume/transfer.h"
-#include "node/image/decompress.h"
+#include "cli/volume/replacement.h"
 
 namespace coracle::cli {
 namespace {
 
-class ShownInput final : public node::ByteSource {
- public:
-  explicit ShownInput(const ArchiveInput& input) : input_(input) {}
-  Result<size_t> read(char* out, size_t bytes) override {
-    Result<size_t> got = input_.bytes->read(out, bytes);
-    if (got) progress_.show_bytes(done_ += *got, input_.size);
-    return got;
+// `tar -c /config` in a container puts the claim's files below `config`. That folder becomes the
+// root if Pods mount the claim there, unless the claim has such a folder of its own.
+std::string choose_archive_root(const std::string& folder,
+                                const Claim& claim,
+                                const Replacement& replacement) {
+  if (folder.empty()) return {};
+  const std::string top = folder.substr(0, folder.find('/'));
+  for (const std::string& path : claim.mount_paths()) {
+    if ((folder != path && !folder.starts_with(path + "/")) || !replacement.lacks_entry(top))
+      continue;
+    print_error(
+        join({"The archive holds the folder /", printable(path),
+              ", where Pods mount the claim, so the claim gets what is in that folder.\n"}));
+    return path;
   }
-
- private:
-  const ArchiveInput& input_;
-  ProgressBar progress_;
-  uint64_t done_ = 0;
-};
-
-// Each frame follows its length, and an empty one is the end.
-Result<> upload_archive(const ArchiveInput& input, ApiStream& stream) {
-  ShownInput shown(input);
-  node::DecompressedSource archive(shown);
-  std::array<char, 64 * 1024> buffer;
-  for (size_t got = 1; got > 0;) {
-    got = TRY(archive.read(buffer.data(), buffer.size()));
-    std::string frame;
-    put_u32(frame, static_cast<uint32_t>(got));
-    TRY(stream.write(frame.append(buffer.data(), got)));
-  }
+  print_error(join({"warning: everything in the archive is in the folder ", printable(folder),
+                    ", which becomes a folder in the claim. To import only what is in it, create "
+                    "the archive with `tar -c -C DIR .`\n"}));
   return {};
-}
-
-// A replicated claim is imported on whichever of its nodes may write.
-Result<std::string> prepare_target(VolumeApi& api, Claim& claim, const Config& config) {
-  if (!claim.is_replicated()) {
-    std::string target(config.target_node.empty() ? claim.node_name() : config.target_node);
-    if (target.empty()) return refused({"the claim has no node yet; name one with --to"});
-    TRY(claim.check_target(target, config.force));
-    if (!claim.volume()) TRY(claim.bind_on(target));
-    if (!claim.is_replicated()) return target;
-  }
-  TRY(prepare_replicas_for_import(api, claim, config));
-  TRY(claim.check_readable());
-  TRY(claim.check_target(claim.node_name(), config.force));
-  return std::string(claim.node_name());
 }
 
 }  // namespace
@@ -65,34 +37,29 @@ Result<> import_claim(VolumeApi& api,
                       Claim& claim,
                       const ArchiveInput& input,
                       const Config& config) {
+  ArchiveUpload upload(input);
+  TRY(upload.check_format());
   pause(api.machine(), {});  // Opening the input may have taken long; this updates the time.
-  const std::string target = TRY(prepare_target(api, claim, config));
-  const bool leaves_data =
-      claim.node() && claim.node_name() != target &&
-      claim.volume()["metadata"]["annotations"][api::kDirectoryCreated].string() != "false";
-  if (leaves_data && !config.force)
-    return refused(
-        {"the claim has data on node ", claim.node_name(), "; use --force to replace them"});
+  Replacement replacement(api, claim, config);
+  TRY(replacement.prepare(config.target_node));
+  const std::string& target = replacement.node();
   Transfer transfer(api, claim);
-  TRY(transfer.begin(config.force ? api::TransferKind::kReplace : api::TransferKind::kImport,
-                     target));
+  TRY(transfer.begin(replacement.wanted_transfer()));
   ApiStream stream(api);
   Result<> sent = transfer.wait_for_target();
   if (sent)
     sent = stream.open(
         volume_route(target, object_name(claim.volume()), "upload?id=" + transfer.state().id),
         api::kUploadProtocol);
-  if (sent) sent = upload_archive(input, stream);
+  if (sent) sent = upload.send(stream);
+  if (sent) sent = upload.finish(choose_archive_root(upload.only_folder(), claim, replacement));
   if (!sent) {
     TRY(transfer.cancel(sent.error().message));
     return refused({sent.error().message});
   }
   TRY(transfer.wait_until_completed());
   print(join({"imported ", claim.name(), " on node ", target, "\n"}));
-  if (!leaves_data) return {};
-  print_error(join({"Node ", claim.node_name(),
-                    " keeps the old copy. If it is dead, delete its Node, or a StatefulSet waits "
-                    "for its Pod there.\n"}));
+  replacement.print_way_back();
   return {};
 }
 

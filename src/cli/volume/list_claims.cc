@@ -1,33 +1,29 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include <algorithm>
-#include <vector>
-
 #include "api/conditions.h"
 #include "api/pod/claims.h"
+#include "api/storage/data_history.h"
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/json_output.h"
-#include "cli/printable.h"
 #include "cli/volume/commands.h"
+#include "cli/volume/table.h"
 
 namespace coracle::cli {
 namespace {
 
-struct ClaimColumn {
-  const char* heading;
-  const char* member;
-};
-constexpr ClaimColumn kClaimColumns[] = {{"NAMESPACE", "namespace"}, {"CLAIM", "name"},
+constexpr TableColumn kClaimColumns[] = {{"NAMESPACE", "namespace"}, {"CLAIM", "name"},
                                          {"CLASS", "class"},         {"SIZE", "size"},
                                          {"NODES", "nodes"},         {"STATE", "state"}};
 
 std::string claim_state(json::Node claim, json::Node volume, json::Node node) {
   const api::VolumeTransfer transfer = api::transfer_of(volume);
   const std::string_view kind = transfer.kind == api::TransferKind::kMove ? "move" : "import";
+  const json::Node annotations = volume["metadata"]["annotations"];
+  const std::string_view obstacle = annotations[api::kTransferObstacle].string(
+      node && !is_node_ready(node) ? "its node is not ready" : "");
   if (transfer.needs_target())
     return join({api::phase_name(transfer.phase), " (", kind, " to ", transfer.to,
-                 node && !is_node_ready(node) ? "; its node is not ready)" : ")"});
-  const json::Node annotations = volume["metadata"]["annotations"];
+                 obstacle.empty() ? "" : "; ", obstacle, ")"});
   const json::Node replicated = api::find_condition(claim["status"], api::kReplicatedCondition);
   std::string state(replicated["reason"].string(claim["status"]["phase"].string()));
   const bool is_growing =
@@ -38,6 +34,8 @@ std::string claim_state(json::Node claim, json::Node volume, json::Node node) {
   if (annotations[api::kVolumeLocked]) state = "Locked";
   if (!replicated && (node ? !is_node_ready(node) : api::is_movable(volume)))
     state = node ? "NodeNotReady" : "NodeDeleted";
+  if (const json::Node holder = annotations[api::kNewerCopy])
+    state += join({" (node ", holder.string(), " has a newer copy; see `coracle volume kept`)"});
   if (transfer.phase == api::TransferPhase::kFailed)
     state += join({" (last ", kind, ": ", transfer.error, ")"});
   return state;
@@ -51,30 +49,11 @@ void describe_claim(json::Node item, json::Node claim, json::Node volume, json::
   item.set("size",
            (volume ? volume["spec"]["capacity"] : claim["spec"]["resources"]["requests"])["storage"]
                .string());
-  item.set("nodes", node ? object_name(node) : pinned_host(volume));
+  item.set("nodes", node && !volume["spec"]["nfs"] ? object_name(node) : api::pinned_host(volume));
   if (const std::optional<api::ReplicationRecord> record = api::replication_of(volume))
     item.set("nodes", join({record->replicas[0].node, ",", record->replicas[1].node}));
   item.set("state", claim_state(claim, volume, node));
   item.set("volume", object_name(volume));
-}
-
-void print_claims(json::Node items) {
-  std::vector<std::string> lines(items.size() + 1);
-  size_t start = 0;
-  for (const ClaimColumn& column : kClaimColumns) {
-    size_t end = 0;
-    json::Node item;  // null in the line of the headings
-    for (std::string& line : lines) {
-      const std::string_view text = item[column.member].string(column.heading);
-      line.resize(start, ' ');
-      line += printable(text.empty() ? "-" : text);
-      end = std::max(end, line.size());
-      item = item ? item.next() : items.first();
-    }
-    start = end + 3;
-  }
-  for (const std::string& line : lines)
-    print(line + "\n");
 }
 
 }  // namespace
@@ -99,7 +78,7 @@ Result<> list_claims(VolumeApi& api, const Config& config) {
   if (wants_json(config))
     print_json(tree.root());
   else
-    print_claims(items);
+    print_table(kClaimColumns, items);
   return {};
 }
 

@@ -18,17 +18,18 @@ constexpr size_t kFailedPollsMax = 30;
 }  // namespace
 
 // A forced import takes over from any transfer, also from one whose target was lost.
-Result<> Transfer::begin(api::TransferKind kind, std::string_view to) {
+Result<> Transfer::begin(api::VolumeTransfer wanted) {
   char id[8];
   api_.machine().random().fill(id, sizeof id);
-  const api::VolumeTransfer wanted{kind, api::TransferPhase::kCopying, hex({id, sizeof id}),
-                                   std::string(claim_.node_name()), std::string(to)};
+  wanted.id = hex({id, sizeof id});
+  wanted.phase = api::TransferPhase::kCopying;
+  wanted.from = claim_.node_name();
   for (size_t attempt = 1;; ++attempt) {
     TRY(api_.get_volume(volume_name_, volume_));
     const api::VolumeTransfer other = api::transfer_of(volume_.root);
     if (!json::equal(volume_.root["spec"], claim_.volume()["spec"]))
       return refused({"the volume has just changed; try again"});
-    if (other.needs_target() && kind != api::TransferKind::kReplace)
+    if (other.needs_target() && wanted.kind != api::TransferKind::kReplace)
       return refused({"a transfer to node ", other.to,
                       " is under way; to cancel it, move the claim to ", other.from});
     const json::Node lock = volume_.root["metadata"]["annotations"][api::kVolumeLocked];
@@ -36,6 +37,16 @@ Result<> Transfer::begin(api::TransferKind kind, std::string_view to) {
     state_ = wanted;
     Result<> recorded = api_.record(volume_.root, state_);
     if (recorded || !api_.should_retry(attempt)) return recorded;
+  }
+}
+
+Result<> Transfer::ignore_budgets() {
+  for (size_t attempt = 1;; ++attempt) {
+    TRY(refresh());
+    if (std::exchange(state_.ignores_budgets, true) || !state_.can_be_cancelled()) return {};
+    Result<> recorded = api_.record(volume_.root, state_);
+    if (recorded || !api_.should_retry(attempt)) return recorded;
+    state_.ignores_budgets = false;
   }
 }
 
@@ -75,7 +86,16 @@ Result<> Transfer::wait_until_completed() {
     if (state_.phase == api::TransferPhase::kCompleted) return {};
     Document status;
     const Result<> got = api_.get_status(state_.to, volume_name_, status);
-    const std::string_view obstacle = got ? status.root["obstacle"].string() : got.error().message;
+    if (!got && got.error().code == Code::kNotFound) {
+      if (state_.can_be_cancelled()) TRY(cancel(got.error().message));
+      if (state_.phase == api::TransferPhase::kFailed) return refused({got.error().message});
+      return refused({got.error().message,
+                      " after the claim had switched to it; look for a copy with `coracle volume "
+                      "kept`, or import an archive with --force --to NODE"});
+    }
+    const std::string_view obstacle =
+        volume_.root["metadata"]["annotations"][api::kTransferObstacle].string(
+            got ? status.root["obstacle"].string() : got.error().message);
     if (got && status.root["id"].string(state_.id) != state_.id) continue;  // of another transfer
     const std::string line = join(
         {api::phase_name(state_.phase), obstacle.empty() ? "" : ": ", printable(obstacle), "\n"});
@@ -93,8 +113,7 @@ Result<> Transfer::cancel(std::string_view reason) {
     TRY(refresh());
     if (!state_.can_be_cancelled())
       return refused({"the claim has already switched to node ", state_.to});
-    state_.phase = api::TransferPhase::kFailed;
-    state_.error = reason;
+    state_.fail(reason);
     Result<> recorded = api_.record(volume_.root, state_);
     if (recorded || !api_.should_retry(attempt)) return recorded;
   }

@@ -18,8 +18,9 @@ class Transfer {
         state_(api::transfer_of(claim.volume())) {}
 
   const api::VolumeTransfer& state() const { return state_; }
-  Result<> begin(api::TransferKind kind, std::string_view to);
-  Result<> wait_for_target();  // until it knows of the transfer
+  Result<> begin(api::VolumeTransfer wanted);  // It fills in the ID, the phase and `from`.
+  Result<> ignore_budgets();                   // in a transfer that is under way
+  Result<> wait_for_target();                  // until it knows of the transfer
   Result<> wait_until_completed();
   // Fails if it is too late, and with the transfer's own error if that has failed before.
   Result<> cancel(std::string_view reason);

@@ -21,16 +21,11 @@ json::Node serving_node(json::Node nodes, json::Node volume) {
   json::Node found;
   for (const json::Node node : nodes["items"]) {
     if (!api::is_served_by(volume, node)) continue;
-    if (api::replication_of(volume)) return node;
+    if (api::replication_of(volume) || volume["spec"]["nfs"]) return node;
     if (found) return {};
     found = node;
   }
   return found;
-}
-
-std::string_view pinned_host(json::Node volume) {
-  const json::Node term = volume["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"].first();
-  return term["matchExpressions"].first()["values"].first().string();
 }
 
 bool is_node_ready(json::Node node) {
@@ -54,9 +49,34 @@ Result<> VolumeApi::get_volume(std::string_view name, Document& into) {
 
 Result<> VolumeApi::get_status(std::string_view node, std::string_view volume, Document& into) {
   Result<> got = get(volume_route(node, volume, "status"), into);
-  if (!got && session_.status() == 404)
-    got.error().message = "its release has no volume commands; upgrade it";
-  return std::move(got).with(join({"node ", node}));
+  if (got || session_.status() != 404) return std::move(got).with(join({"node ", node}));
+  if (!session_.get(join({"/api/v1/nodes/", node})) && session_.status() == 404)
+    return fail(Code::kNotFound, join({"node ", node, " was deleted"}));
+  return fail(Code::kConflict,
+              join({"node ", node, ": its release has no volume commands; upgrade it"}));
+}
+
+Result<bool> VolumeApi::next_page(const std::string& path, Document& page) {
+  std::string query = "limit=50";
+  if (page.root) {
+    const std::string_view next = page.root["metadata"]["continue"].string();
+    if (next.empty()) return false;
+    query += "&continue=" + http::percent_encode(next);
+  }
+  const std::string text = TRY(session_.get(path, query));
+  page = {std::make_unique<json::Tree>(), {}};
+  page.root = TRY(page.tree->parse(text));
+  return true;
+}
+
+Result<> VolumeApi::post(const std::string& path, json::Node body) {
+  http::Request request;
+  request.method = "POST";
+  request.path = path;
+  request.headers.push_back({"content-type", "application/json"});
+  if (body) request.body = json::write(body);
+  TRY(session_.ask(request));
+  return {};
 }
 
 Result<> VolumeApi::patch(const std::string& path, json::Node merge_patch) {

@@ -19,9 +19,9 @@ struct Document {
 };
 
 std::string_view object_name(json::Node object);
-// Of a NodeList. It is null if no Node, or more than one, has the files of the volume.
+// Of a NodeList. It is null if no Node, or more than one, has the files of the volume. Of the
+// Nodes that can mount an NFS volume, it is the first.
 json::Node serving_node(json::Node nodes, json::Node volume);
-std::string_view pinned_host(json::Node volume);  // as its node affinity names it
 bool is_node_ready(json::Node node);
 std::string volume_route(std::string_view node, std::string_view volume, std::string_view action);
 
@@ -35,7 +35,11 @@ class VolumeApi {
   ApiSession& session() { return session_; }
   Result<> get(const std::string& path, Document& into);
   Result<> get_volume(std::string_view name, Document& into);
+  // kNotFound: the Node does not exist.
   Result<> get_status(std::string_view node, std::string_view volume, Document& into);
+  // Replaces `page` by the next one of a list, or an empty Document by the first. False at the end.
+  Result<bool> next_page(const std::string& path, Document& page);
+  Result<> post(const std::string& path, json::Node body = {});
   Result<> patch(const std::string& path, json::Node merge_patch);
   // It fails with status 409 if the volume has changed since it was read.
   Result<> record(json::Node volume, const api::VolumeTransfer& transfer);

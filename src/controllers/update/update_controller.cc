@@ -83,13 +83,7 @@ void evict_for_update(const Now& now, const FleetNode& node, api::Plan& plan) {
   look_again(plan, kDrainPoll);
   for (const api::ObjectRef& pod : pods_to_drain(now, node)) {
     if (pod->deleting() || plan.calls.size() >= 2 * kUpdateCallsMax) continue;
-    api::Call call;
-    call.key = {&api::kPod, std::string(pod->ns()), std::string(pod->name())};
-    call.subresource = api::Subresource::kEviction;
-    call.body =
-        join({R"({"kind":"Eviction","apiVersion":"policy/v1","metadata":{"name":")", pod->name(),
-              R"("},"deleteOptions":{"preconditions":{"uid":")", pod->uid(), R"("}}})"});
-    plan.calls.push_back(std::move(call));
+    plan.calls.push_back(eviction_call(*pod));
   }
 }
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Makes volumes that are directories of one node, for claims of classes with the provisioner
 // coracle.io/local-path. The node that has the directory makes it when a pod first needs it, and
-// removes it when the volume is deleted; only then it takes the finalizer away. A class with
+// sets it aside when the volume is deleted; only then it takes the finalizer away. A class with
 // the parameter quota: "true" has the node keep them to their capacity
 // (node/volume/volume_quota.h).
 #include "api/pod/claims.h"
+#include "api/pod/volume_transfer.h"
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/search.h"
@@ -131,17 +132,6 @@ void plan_claim(const Now& now, const Parsed& claim, api::Plan& plan) {
   if (made_by) provision(now, claim, parse(made_by).node, plan);
 }
 
-bool is_host_there(const Now& now, json::Node volume) {
-  const json::Node term = volume["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"].first();
-  const std::string_view host = term["matchExpressions"].first()["values"].first().string();
-  bool found = false;
-  api::for_each(now.state, api::kNode, {}, [&](const api::ObjectRef& object) {
-    json::Tree tree;
-    if (!found) found = hostname_of(object->parse(tree)) == host;
-  });
-  return found;
-}
-
 void plan_volume(const Now& now, const Parsed& volume, api::Plan& plan) {
   if (!is_ours(volume.node)) return;
   const std::string_view phase = volume.node["status"]["phase"].string();
@@ -151,7 +141,7 @@ void plan_volume(const Now& now, const Parsed& volume, api::Plan& plan) {
     return;
   }
   const bool held = phase == "Bound" || !has_finalizer(volume.node, api::kLocalPath);
-  if (held || (remove && is_host_there(now, volume.node))) return;
+  if (held || (remove && has_pinned_node(now.state, volume.node))) return;
   remove_finalizer(volume.node, api::kLocalPath);
   plan.calls.push_back(update_call(volume));
 }
@@ -184,6 +174,16 @@ constexpr Watch kWatches[] = {{&api::kPersistentVolumeClaim, wake_itself},
                               {&api::kStorageClass, wake_ours}};
 
 }  // namespace
+
+bool has_pinned_node(const api::State& state, json::Node volume) {
+  const std::string_view host = api::pinned_host(volume);
+  bool found = false;
+  api::for_each(state, api::kNode, {}, [&](const api::ObjectRef& object) {
+    json::Tree tree;
+    if (!found) found = hostname_of(object->parse(tree)) == host;
+  });
+  return found;
+}
 
 void place_local_volume(json::Node spec, std::string_view name, json::Node node) {
   const std::string_view directory =

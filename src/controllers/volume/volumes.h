@@ -16,6 +16,7 @@ inline constexpr std::string_view kOldStorageProvisioner =
 inline constexpr std::string_view kClaimProtection = "kubernetes.io/pvc-protection";
 inline constexpr std::string_view kVolumeProtection = "kubernetes.io/pv-protection";
 
+bool has_pinned_node(const api::State& state, json::Node volume);  // of a local-path volume
 // Writes the path and the node affinity of the local-path volume `name` on that Node.
 void place_local_volume(json::Node spec, std::string_view name, json::Node node);
 

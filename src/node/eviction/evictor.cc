@@ -139,6 +139,9 @@ std::vector<Shortage> Evictor::find_shortages() const {
 
 void Evictor::look() {
   short_of_ = find_shortages();
+  const auto lacks_storage = [](const Shortage& each) { return is_storage(each.signal); };
+  if (std::ranges::any_of(short_of_, lacks_storage) && around_.kept.give_way())
+    std::erase_if(short_of_, lacks_storage);
   pressure_.see(short_of_, around_.ports.clock.now());
   const bool limited = std::ranges::any_of(pods_, [&](const auto& entry) {
     if (!may_be_evicted(*entry.second)) return false;
@@ -201,7 +204,7 @@ void Evictor::on_footprints(const Footprints& footprints) {
   }
   if (is_walk_outdated_) return;
   short_of_ = find_shortages();  // removals ran before the walk
-  if (short_of_.empty() || !is_storage(short_of_.front().signal)) return;
+  if (short_of_.empty() || !is_storage(short_of_.front().signal) || around_.kept.give_way()) return;
   if (!remove_logs_of_ended_pods(short_of_.front(), footprints))
     evict(short_of_.front(), footprints);
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Ends pods that use more storage than they may, and pods of a node that is short of something:
-// first what nobody uses goes (images, logs of ended pods), then one pod at a look (upstream
-// pkg/kubelet/eviction/eviction_manager.go). Looks are at Lease ticks; storage is walked only when
-// a pod has a limit on it or the node is short of it.
+// first what nobody uses goes (kept data, images, logs of ended pods), then one pod at a look
+// (upstream pkg/kubelet/eviction/eviction_manager.go). Looks are at Lease ticks; storage is walked
+// only when a pod has a limit on it or the node is short of it.
 #pragma once
 
 #include <map>

@@ -126,7 +126,7 @@ Result<> Unpacker::run_for_volume() {
   TRY(tar_.check_complete());
   if (is_empty) return fail(Code::kCorrupt, "the archive has no entries, not even a directory");
   TRY(cursor_.leave_all());
-  return root ? restore_metadata(into_, "", *root) : into_.set_mode("", 0777);
+  return root ? restore_metadata(into_, "", *root) : Result<>();
 }
 
 Result<> Unpacker::take_for_volume(const TarEntry& entry, const EntryPath& at) {

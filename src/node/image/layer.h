@@ -31,7 +31,8 @@ enum class LayerDependence : uint8_t { kNone, kOnLowerLayers };
 Result<LayerDependence> unpack_layer(ByteSource& from, const LayerTarget& target);
 
 // The same for the archive of a claim, which must be complete. It has no whiteouts, and its root's
-// metadata, its device nodes and all its portable attributes are kept.
+// metadata, its device nodes and all its portable attributes are kept. Without an entry for
+// the root, `into` keeps its owner and mode.
 Result<> unpack_volume(ByteSource& from, port::Tree& into, SpaceGuard& space);
 
 Error decompression_bomb(uint64_t bytes_max);

@@ -43,7 +43,7 @@ SpaceReserve space_reserve(port::Disk& disk, const ImageOptions& options) {
     return limit_of(options.eviction[static_cast<size_t>(signal)], total);
   };
   return {limit(Signal::kStorage, space->total) + kMarginBytes,
-          limit(Signal::kInodes, space->inodes)};
+          limit(Signal::kInodes, space->inodes), options.spare};
 }
 
 NodeImages::NodeImages(const ImagePorts& ports, ImageOptions options, ImageHost& host)

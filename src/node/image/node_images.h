@@ -24,6 +24,7 @@ struct ImageOptions {
   RegistryAccess registries = {};
   CollectionThresholds collection = {};
   Thresholds eviction = {};  // loads and pulls stop short of them
+  std::shared_ptr<const SpareSpace> spare = {};
 };
 
 SpaceReserve space_reserve(port::Disk& disk, const ImageOptions& options);

@@ -31,6 +31,10 @@ Result<> SpaceGuard::require(uint64_t bytes) {
   const bool lacks_inodes = space.inodes > 0 && space.inodes_free < reserve_.inodes + kStepInodes;
   const uint64_t usable = space.available - std::min(space.available, reserve_.bytes);
   if (!lacks_inodes && (bytes <= usable || space.total == 0)) return {};
+  if (reserve_.spare != nullptr &&
+      reserve_.spare->free_space(directory_,
+                                 bytes <= usable ? 0 : bytes + reserve_.bytes - space.available))
+    return require(bytes);
   refused_ = true;
   if (lacks_inodes)
     return fail(Code::kTooLarge, join({"no space left on the disk: only ",

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "base/result.h"
@@ -11,9 +12,20 @@
 
 namespace coracle::node {
 
+// Data that are kept only while nothing else needs their space.
+class SpareSpace {
+ public:
+  // Deletes about `bytes` of them on the file system of `directory`. False: it deleted nothing.
+  virtual bool free_space(const std::string& directory, uint64_t bytes) const = 0;
+
+ protected:
+  ~SpareSpace() = default;
+};
+
 struct SpaceReserve {
   uint64_t bytes = 0;
   uint64_t inodes = 0;
+  std::shared_ptr<const SpareSpace> spare = {};  // It gives way before a write is refused.
 };
 
 // "731 B", "12.5 MiB".
@@ -24,7 +36,7 @@ class SpaceGuard {
   SpaceGuard(port::Disk& disk, std::string directory, SpaceReserve reserve)
       : disk_(disk),
         directory_(std::move(directory)),
-        reserve_(reserve) {}
+        reserve_(std::move(reserve)) {}
   // For a file system that nothing else needs: writes go on until it is full.
   static SpaceGuard without_reserve(port::Disk& disk, std::string directory) {
     SpaceGuard guard(disk, std::move(directory), {});

@@ -4,6 +4,7 @@
 #include "api/pod/claims.h"
 #include "api/pod/node_terms.h"
 #include "api/skim.h"
+#include "api/storage/data_history.h"
 #include "base/bytes.h"
 #include "node/volume/block_volumes.h"
 #include "node/volume/volume_directory.h"
@@ -135,11 +136,21 @@ Result<> prepare_local(const VolumeContext& context,
     return fail(Code::kNotFound, join({"path \"", path, "\" does not exist"}));
   if (!directory.was_created() && is_first_user(context.pod, found)) return directory.create();
   static_cast<void>(directory.remember());
+  const std::string missing =
+      join({"the data of claim \"", spec["claimRef"]["name"].string(), "\" are missing: ", path,
+            " does not exist on node ", context.place.node_name, ". "});
+  std::string holder(found["metadata"]["annotations"][api::kNewerCopy].string());
+  if (holder.empty()) holder = directory.moved_to();
+  if (!holder.empty())
+    return fail(Code::kNotFound,
+                join({missing, "They were moved to node ", holder,
+                      ", which a restored cluster state does not show. The claim returns to them "
+                      "when that node is ready; see `coracle volume kept`"}));
   return fail(Code::kNotFound,
-              join({"the data of claim \"", spec["claimRef"]["name"].string(),
-                    "\" are gone: ", path, " does not exist on node ", context.place.node_name,
-                    ". Restore that directory. To start without the data, run `mkdir -p -m 777 ",
-                    path, "` there, or delete the claim and the Pod"}));
+              join({missing,
+                    "Look for a copy with `coracle volume kept`, or import an archive. Only if "
+                    "there is none, run `mkdir -p -m 777 ",
+                    path, "` there to start without the data"}));
 }
 
 bool is_claim(json::Node volume) {

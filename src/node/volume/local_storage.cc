@@ -5,10 +5,15 @@
 
 #include "api/pod/claims.h"
 #include "api/pod/node_terms.h"
+#include "api/pod/volume_transfer.h"
+#include "api/storage/data_history.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/surroundings.h"
 #include "node/volume/claims.h"
+#include "node/volume/mount_table.h"
 #include "node/volume/volume_directory.h"
+#include "port/may_exist.h"
 
 namespace coracle::node {
 
@@ -23,6 +28,12 @@ bool has_finalizer(json::Node volume) {
   return false;
 }
 
+// Not even the record of kept data fits.
+bool is_full(port::Disk& disk, const std::string& path) {
+  const Result<port::Space> space = disk.space(path);
+  return space && (space->available < 64 * 1024 || (space->inodes > 0 && space->inodes_free < 4));
+}
+
 }  // namespace
 
 template <class Work, class Done>
@@ -30,7 +41,7 @@ void LocalStorage::use_directory(port::JobQueue& job_queue,
                                  std::string volume,
                                  Work work,
                                  Done done) {
-  auto run = [&disk = ports_.disk, data = data_directory_, text = std::move(volume), work] {
+  auto run = [&disk = node_.disk, data = node_.data_directory, text = std::move(volume), work] {
     json::Tree tree;
     VolumeDirectory directory(disk, data, *tree.parse(text));
     return work(disk, directory);
@@ -38,17 +49,10 @@ void LocalStorage::use_directory(port::JobQueue& job_queue,
   job_queue.submit(jobs_, port::make_job(port::IfCancelled::kRun, std::move(run), std::move(done)));
 }
 
-LocalStorage::LocalStorage(api::Client& client,
-                           const StoragePorts& ports,
-                           api::EventRecorder& events,
-                           std::string node_name,
-                           std::string data_directory)
-    : client_(client),
-      ports_(ports),
-      events_(events),
-      node_name_(std::move(node_name)),
-      data_directory_(std::move(data_directory)),
-      timer_(ports.clock.timer(*this)) {}
+LocalStorage::LocalStorage(Surroundings& node)
+    : node_(node),
+      client_(node.client),
+      timer_(node.ports.clock.timer(*this)) {}
 
 void LocalStorage::look_at_all() {
   api::for_each(client_.state(), api::kPersistentVolume, {},
@@ -65,7 +69,7 @@ bool LocalStorage::is_mine(json::Node volume) const {
 }
 
 bool LocalStorage::is_on_this_node(json::Node volume) const {
-  const api::ObjectRef node = client_.state().get(api::kNode, {}, node_name_);
+  const api::ObjectRef node = client_.state().get(api::kNode, {}, node_.options.node_name);
   json::Tree tree;
   return node &&
          api::any_term_matches(volume["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"],
@@ -79,17 +83,37 @@ void LocalStorage::look(const api::ObjectRef& volume) {
   const json::Node root = volume->parse(tree);
   if (!volume->deleting()) return mark_created(*volume, root);
   if (!is_mine(root)) return;
-  const std::string own_place = join({data_directory_, "/storage of node ", node_name_});
-  const auto remove = [name, own_place](port::Disk& disk, VolumeDirectory& directory) -> Result<> {
-    if (!directory.is_in_data_directory() || name.find('/') != std::string::npos)
+  // The claim may only seem to be gone, as when the store is damaged.
+  if (node_.volumes.is_in_use(name))
+    return removed(name, fail(Code::kConflict, "a Pod still uses the volume"));
+  set_aside(name, root);
+}
+
+void LocalStorage::set_aside(const std::string& name, json::Node volume) {
+  const std::string own_place =
+      join({node_.options.storage_directory(), " of node ", node_.options.node_name});
+  KeptRecord record{.id = kept_id(node_.ports.random.next()),
+                    .reason = std::string(kKeptDeleted),
+                    .owner = DirectoryOwner::of_volume(volume),
+                    .home = node_.options.storage_directory(),
+                    .kept_at = rfc3339(node_.ports.clock.corrected_wall())};
+  auto keep = [store = KeptStore(node_.disk, node_.options), record = std::move(record), own_place](
+                  port::Disk& disk, VolumeDirectory& directory) -> Result<> {
+    const std::string& own_name = record.owner.volume;
+    if (!directory.is_in_data_directory() || own_name.find('/') != std::string::npos)
       return fail(Code::kBadRequest,
                   join({"cannot delete \"", directory.path(), "\": it is not the directory in ",
                         own_place, " that is named after the volume"}));
-    TRY(disk.remove_tree(directory.path()));
+    if (!port::may_exist(disk, directory.path())) return directory.forget();
+    TRY(check_not_mounted(disk, directory.path()));
+    if (Result<> kept = store.keep(own_name, record); !kept) {
+      if (!is_full(disk, record.home) && !is_full(disk, store.data_directory())) return kept;
+      TRY(disk.remove_tree(directory.path()));
+    }
     return directory.forget();
   };
   under_way_.insert(name);
-  use_directory(ports_.job_queue, json::write(root), remove,
+  use_directory(node_.ports.volume_queue(), json::write(volume), std::move(keep),
                 [this, name](const Result<>& outcome) { removed(name, outcome); });
 }
 
@@ -104,32 +128,45 @@ void LocalStorage::remember_used_claims(json::Node pod, port::JobQueue& job_queu
 // The annotation outlives this node's disk.
 void LocalStorage::mark_created(const api::Object& volume, json::Node root) {
   if (!is_on_this_node(root)) return;
-  const auto remember = [](port::Disk&, VolumeDirectory& directory) {
-    if (!directory.is_provisioned() || !directory.exists()) return false;
-    static_cast<void>(directory.remember());  // on a full disk, at the next start
-    return true;
+  // Until the copy is in place, the directory may still be another one.
+  const bool is_installing = api::transfer_of(root).phase == api::TransferPhase::kInstalling;
+  const auto remember = [is_installing](port::Disk& disk, VolumeDirectory& directory) {
+    if (!directory.is_provisioned()) return Presence::kUnknown;
+    if (!port::may_exist(disk, directory.path())) return Presence::kMissing;
+    if (!directory.exists()) return Presence::kUnknown;
+    // On a full disk this is done at the next start.
+    static_cast<void>(is_installing ? Result<>() : directory.label());
+    return Presence::kPresent;
   };
   const std::string name(volume.name());
   const bool is_first = checking_.try_emplace(name, false).second;
   checking_[name] = !is_first;
   if (!is_first) return;
   use_directory(
-      ports_.job_queue, json::write(root), remember,
-      [this, name, version = volume.version()](bool exists) { annotate(name, version, exists); });
+      node_.ports.volume_queue(), json::write(root), remember,
+      [this, name, version = volume.version()](Presence found) { annotate(name, version, found); });
 }
 
-void LocalStorage::annotate(const std::string& name, uint64_t version, bool exists) {
+void LocalStorage::annotate(const std::string& name, uint64_t version, Presence found) {
   const bool is_outdated = checking_.extract(name).mapped();
   const api::ObjectRef volume = client_.state().get(api::kPersistentVolume, {}, name);
   if (!volume) return;
   if (is_outdated || volume->version() != version) return look(volume);
   json::Tree tree;
-  if (!exists ||
-      volume->parse(tree)["metadata"]["annotations"][api::kDirectoryCreated].string() == "true")
-    return;
+  const json::Node annotations = volume->parse(tree)["metadata"]["annotations"];
   json::Tree patch_tree;
   const json::Node patch = patch_tree.make_object();
-  patch.object("metadata").object("annotations").set(api::kDirectoryCreated, "true");
+  const json::Node changes = patch.object("metadata").object("annotations");
+  const bool is_present = found == Presence::kPresent;
+  if (is_present && annotations[api::kDirectoryCreated].string() != "true")
+    changes.set(api::kDirectoryCreated, "true");
+  else if (is_present && annotations[api::kDirectoryMissing])
+    changes.set_null(api::kDirectoryMissing);
+  else if (found == Presence::kMissing && annotations[api::kNewerCopy] &&
+           !annotations[api::kDirectoryMissing])
+    changes.set(api::kDirectoryMissing, "true");
+  else
+    return;
   under_way_.emplace(name);
   submit_patch(*volume, patch);
 }
@@ -144,11 +181,19 @@ void LocalStorage::submit_patch(const api::Object& volume, json::Node patch) {
 }
 
 void LocalStorage::removed(const std::string& name, const Result<>& outcome) {
-  if (outcome) return release(name);
+  if (outcome) {
+    in_use_backoff_.reset();
+    node_.kept.on_data_kept();
+    return release(name);
+  }
   under_way_.erase(name);
+  // The sandbox of the last Pod may take a moment to end, which is not worth an Event.
+  const bool is_in_use = outcome.error().code == Code::kConflict;
   const api::ObjectRef volume = client_.state().get(api::kPersistentVolume, {}, name);
-  if (volume) events_.warning(*volume, "VolumeFailedDelete", outcome.error().message);
-  if (outcome.error().code != Code::kBadRequest) timer_->arm(ports_.clock.now() + kAgain);
+  if (volume && (!is_in_use || in_use_backoff_.delay() > seconds(1)))
+    node_.events.warning(*volume, "VolumeFailedDelete", outcome.error().message);
+  if (outcome.error().code != Code::kBadRequest && !timer_->armed())
+    timer_->arm(node_.ports.clock.now() + (is_in_use ? in_use_backoff_.next() : kAgain));
 }
 
 void LocalStorage::release(const std::string& name) {
@@ -180,8 +225,10 @@ void LocalStorage::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   }
   under_way_.clear();
   if (answer.error().code != Code::kConflict && answer.error().code != Code::kNotFound)
-    error_log_.log(ports_.clock.now(), "node: cannot update a PersistentVolume", answer.error());
-  timer_->arm(ports_.clock.now() + (answer.error().code == Code::kConflict ? seconds(1) : kAgain));
+    error_log_.log(node_.ports.clock.now(), "node: cannot update a PersistentVolume",
+                   answer.error());
+  timer_->arm(node_.ports.clock.now() +
+              (answer.error().code == Code::kConflict ? seconds(1) : kAgain));
 }
 
 void LocalStorage::on_alarm(port::Timer&) {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Removes the directories of local-path volumes of this node that were deleted, and then the
-// finalizer that kept the PersistentVolume; the provisioner (a controller) does the rest. Only
-// directories right beneath the node's own storage directory are ever removed. It also
-// annotates each volume whose directory exists.
+// Sets aside the directories of local-path volumes of this node that were deleted (kept_store.h),
+// and then removes the finalizer that kept the PersistentVolume; the provisioner (a controller)
+// does the rest. It touches only directories right beneath the node's own storage directory, and
+// none that is in use. It also labels each directory, and annotates each volume whose directory
+// exists.
 #pragma once
 
 #include <map>
@@ -11,27 +12,18 @@
 #include <string>
 
 #include "api/client.h"
-#include "api/event_recorder.h"
+#include "base/backoff.h"
 #include "base/log_problems.h"
 #include "port/clock.h"
-#include "port/disk.h"
 #include "port/jobs.h"
 
 namespace coracle::node {
 
-struct StoragePorts {
-  port::Clock& clock;
-  port::Disk& disk;
-  port::JobQueue& job_queue;
-};
+struct Surroundings;
 
 class LocalStorage final : api::Caller, port::Alarm {
  public:
-  LocalStorage(api::Client& client,
-               const StoragePorts& ports,
-               api::EventRecorder& events,
-               std::string node_name,
-               std::string data_directory);
+  explicit LocalStorage(Surroundings& node);
   ~LocalStorage() { client_.forget(*this); }
   LocalStorage(const LocalStorage&) = delete;
   LocalStorage& operator=(const LocalStorage&) = delete;
@@ -43,11 +35,14 @@ class LocalStorage final : api::Caller, port::Alarm {
   void remember_used_claims(json::Node pod, port::JobQueue& job_queue);
 
  private:
+  enum class Presence : uint8_t { kUnknown, kMissing, kPresent };
+
   template <class Work, class Done>
   void use_directory(port::JobQueue& job_queue, std::string volume, Work work, Done done);
-  void annotate(const std::string& name, uint64_t version, bool exists);
+  void annotate(const std::string& name, uint64_t version, Presence found);
   bool is_mine(json::Node volume) const;
   bool is_on_this_node(json::Node volume) const;
+  void set_aside(const std::string& name, json::Node volume);
   void mark_created(const api::Object& volume, json::Node root);
   void submit_patch(const api::Object& volume, json::Node patch);
   void removed(const std::string& name, const Result<>& outcome);
@@ -55,14 +50,12 @@ class LocalStorage final : api::Caller, port::Alarm {
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
   void on_alarm(port::Timer& timer) override;
 
+  Surroundings& node_;
   api::Client& client_;
-  StoragePorts ports_;
-  api::EventRecorder& events_;
-  const std::string node_name_;
-  const std::string data_directory_;
   std::unique_ptr<port::Timer> timer_;
   std::set<std::string> under_way_;       // names of volumes
   std::map<std::string, bool> checking_;  // volumes in a job; true: it must be repeated
+  Backoff in_use_backoff_{seconds(1), minutes(5)};
   RetryErrorLog error_log_;
   port::JobHandle jobs_;
 };

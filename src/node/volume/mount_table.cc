@@ -2,6 +2,7 @@
 #include "node/volume/mount_table.h"
 
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "base/bytes.h"
@@ -35,24 +36,96 @@ std::string escaped_as_in_mountinfo(std::string_view path) {
   return escaped;
 }
 
+// The fields of a line of mountinfo.
+using MountLine = std::vector<std::string_view>;
+enum MountField : uint8_t { kMountDevice = 2, kMountRoot, kMountPoint, kMountOptions, kMountTags };
+
+template <class Visit>
+void for_each_mount(const std::string& table, Visit visit) {
+  for (const std::string_view line : split(table, '\n')) {
+    const MountLine fields = split(line, ' ');
+    if (fields.size() > kMountTags) visit(fields);
+  }
+}
+
+bool is_at_or_below(std::string_view path, std::string_view directory) {
+  return directory == "/" || join({path, "/"}).starts_with(join({directory, "/"}));
+}
+
+// A path in this process's mount table. The strings are escaped as they are there.
+struct MountedPath {
+  std::string path;
+  NodeMount nearest;
+  std::string device;
+  std::string path_on_device;
+  std::string mount_below;
+};
+
+Result<MountedPath> find_in_mount_table(port::Disk& disk, std::string_view path) {
+  const std::string table = TRY(disk.read_file("/proc/self/mountinfo", kMountTableBytesMax));
+  const std::unique_ptr<port::Tree> root = TRY(disk.tree("/"));
+  MountedPath found;
+  found.path = escaped_as_in_mountinfo(without_links(*root, path));
+  for_each_mount(table, [&found](const MountLine& line) {
+    const std::string_view point = line[kMountPoint];
+    if (point.starts_with(found.path + "/")) found.mount_below = point;
+    if (point.size() < found.nearest.point.size() || !is_at_or_below(found.path, point)) return;
+    found.nearest = {
+        std::string(point), std::string(line[kMountOptions]),
+        !line[kMountTags].starts_with("shared:") && !line[kMountTags].starts_with("master:")};
+    found.device = line[kMountDevice];
+    found.path_on_device = join({line[kMountRoot] == "/" ? "" : line[kMountRoot],
+                                 found.path.substr(point == "/" ? 0 : point.size())});
+  });
+  return found;
+}
+
+Result<> check_no_mount_below(const MountedPath& found) {
+  if (found.mount_below.empty()) return {};
+  return fail(Code::kConflict,
+              join({"a file system is mounted at ", found.mount_below, "; unmount it first"}));
+}
+
 }  // namespace
 
 std::optional<NodeMount> mount_of(port::Disk& disk, std::string_view path) {
-  const Result<std::string> table = disk.read_file("/proc/self/mountinfo", kMountTableBytesMax);
-  const Result<std::unique_ptr<port::Tree>> root = disk.tree("/");
-  if (!table || !root) return std::nullopt;
-  const std::string inside = escaped_as_in_mountinfo(without_links(**root, path)) + "/";
-  std::optional<NodeMount> nearest;
-  for (const std::string_view line : split(*table, '\n')) {
-    const std::vector<std::string_view> fields = split(line, ' ');
-    if (fields.size() < 7) continue;
-    const std::string_view point = fields[4];
-    if (nearest && point.size() < nearest->point.size()) continue;
-    if (point != "/" && !inside.starts_with(join({point, "/"}))) continue;
-    nearest = {std::string(point), std::string(fields[5]),
-               !fields[6].starts_with("shared:") && !fields[6].starts_with("master:")};
+  Result<MountedPath> found = find_in_mount_table(disk, path);
+  if (!found || found->nearest.point.empty()) return std::nullopt;
+  return std::move(found->nearest);
+}
+
+Result<bool> is_mount_point(port::Disk& disk, std::string_view path) {
+  const MountedPath found = TRY(find_in_mount_table(disk, path));
+  return found.path == found.nearest.point;
+}
+
+Result<> check_no_mount_below(port::Disk& disk, std::string_view path) {
+  return check_no_mount_below(TRY(find_in_mount_table(disk, path)));
+}
+
+Result<> check_not_mounted(port::Disk& disk, std::string_view path) {
+  const MountedPath found = TRY(find_in_mount_table(disk, path));
+  TRY(check_no_mount_below(found));
+  if (found.path == found.nearest.point)
+    return fail(Code::kConflict, join({found.path, " is a mount point; unmount it first"}));
+  std::set<uint64_t> namespaces;
+  for (const std::string& pid : TRY(disk.list("/proc"))) {
+    if (!parse_unsigned(pid)) continue;
+    const Result<port::FileStat> own = disk.stat(join({"/proc/", pid, "/ns/mnt"}));
+    if (own && namespaces.contains(own->inode)) continue;
+    const Result<std::string> table =
+        disk.read_file(join({"/proc/", pid, "/mountinfo"}), kMountTableBytesMax);
+    if (!table && table.error().code == Code::kTooLarge) return table.error();
+    if (!table) continue;  // The process has ended.
+    if (own) namespaces.insert(own->inode);
+    bool is_used = false;
+    for_each_mount(*table, [&](const MountLine& line) {
+      is_used = is_used || (line[kMountDevice] == found.device &&
+                            is_at_or_below(line[kMountRoot], found.path_on_device));
+    });
+    if (is_used) return fail(Code::kConflict, join({"process ", pid, " has mounted ", found.path}));
   }
-  return nearest;
+  return {};
 }
 
 std::string mount_restrictions(std::string_view options) {

@@ -19,6 +19,13 @@ struct NodeMount {
 // The mount that `path` is on, once its symbolic links are followed.
 std::optional<NodeMount> mount_of(port::Disk& disk, std::string_view path);
 
+// These three fail if they cannot read the mount table.
+Result<bool> is_mount_point(port::Disk& disk, std::string_view path);
+Result<> check_no_mount_below(port::Disk& disk, std::string_view path);
+// kConflict if something is mounted at or below `path`, or if any process has a mount of it or of a
+// part of it, as each container has of its volumes.
+Result<> check_not_mounted(port::Disk& disk, std::string_view path);
+
 // Which of nosuid, nodev and noexec are among these comma-separated options, in the same form.
 std::string mount_restrictions(std::string_view options);
 

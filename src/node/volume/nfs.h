@@ -5,9 +5,12 @@
 #pragma once
 
 #include "node/volume/volume_type.h"
+#include "port/nfs.h"
 
 namespace coracle::node {
 
+port::NfsShare nfs_share(const VolumeSource& source);
+Result<> check_nfs_source(const std::string& source);
 Result<VolumeLocation> locate_nfs(const VolumeContext& context, const VolumeSource& source);
 // Checks it and makes its mount point.
 Result<> prepare_nfs(const VolumeContext& context,

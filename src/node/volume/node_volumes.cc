@@ -146,6 +146,11 @@ bool NodeVolumes::is_in_use(std::string_view volume) const {
   if (!object) return false;
   const std::string_view ns = api::skim(object->text(), {"spec", "claimRef", "namespace"});
   const std::string_view claim = api::skim(object->text(), {"spec", "claimRef", "name"});
+  // A claim of the same name has replaced it, as happens in a StatefulSet.
+  if (const api::ObjectRef now = node_.client.state().get(api::kPersistentVolumeClaim, ns, claim);
+      now && object->deleting() &&
+      now->uid() != api::skim(object->text(), {"spec", "claimRef", "uid"}))
+    return false;
   for (const auto& [uid, actor] : node_.pods.all()) {
     const std::string& own = actor->record().ns;
     if (!actor->uses_volumes() || (!own.empty() && own != ns)) continue;

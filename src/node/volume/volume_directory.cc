@@ -10,13 +10,14 @@ namespace coracle::node {
 VolumeDirectory::VolumeDirectory(port::Disk& disk,
                                  const std::string& data_directory,
                                  json::Node volume)
-    : disk_(disk) {
+    : disk_(disk),
+      owner_(DirectoryOwner::of_volume(volume)) {
   const json::Node spec = volume["spec"];
   const json::Node annotations = volume["metadata"]["annotations"];
   const std::string_view name = volume["metadata"]["name"].string();
   path_ = (spec["hostPath"] ? spec["hostPath"] : spec["local"])["path"].string();
   own_path_ = join({data_directory, "/storage/", name});
-  marker_ = join({data_directory, "/claims/", name});
+  marker_ = owner_file(data_directory, name);
   is_annotated_ = annotations[api::kDirectoryCreated].string() == "true";
   is_provisioned_ = spec["local"] && annotations[api::kProvisionedBy].string() == api::kLocalPath;
   if (!is_provisioned_ || !path_.ends_with(join({"/storage/", name}))) return;
@@ -40,7 +41,20 @@ Result<> VolumeDirectory::create() {
 Result<> VolumeDirectory::remember() {
   if (!is_provisioned_ || !is_in_data_directory() || disk_.stat(marker_)) return {};
   TRY(disk_.make_directories(marker_.substr(0, marker_.rfind('/'))));
-  return disk_.write_file(marker_, {}, 0600);
+  return disk_.write_file(marker_, owner_.text(), 0600);
+}
+
+Result<> VolumeDirectory::label() {
+  if (!is_provisioned_ || !is_in_data_directory()) return {};
+  const std::string text = owner_.text();
+  const Result<std::string> saved = disk_.read_file(marker_);
+  if (!saved && saved.error().code == Code::kNotFound) return remember();
+  return saved && *saved == text ? Result<>() : disk_.replace_file(marker_, text, 0600);
+}
+
+std::string VolumeDirectory::moved_to() const {
+  const std::optional<DirectoryOwner> saved = read_owner_file(disk_, marker_);
+  return saved ? saved->moved_to : std::string();
 }
 
 Result<> VolumeDirectory::forget() {

@@ -9,6 +9,7 @@
 #include "base/error_reason.h"
 #include "base/log.h"
 #include "node/runtime/users.h"
+#include "node/volume/kept_store.h"
 
 namespace coracle::node {
 
@@ -56,8 +57,10 @@ class VolumeOwner::Walk final : public port::Job {
     if (found.type == port::FileType::kDirectory) {
       if (depth > kDepthMax)
         return fail(Code::kTooLarge, "cannot apply fsGroup: directories are nested too deeply");
-      for (const std::string& name : TRY(tree.list(path)))
-        TRY(skip_refusal(give_all(tree, join({path, "/", name}), depth + 1)));
+      for (const std::string& name : TRY(tree.list(path))) {
+        if (depth > 0 || name != kPrivateDirectory)
+          TRY(skip_refusal(give_all(tree, join({path, "/", name}), depth + 1)));
+      }
     }
     return give(tree, path, group_);  // last, because OnRootMismatch relies on it
   }

@@ -2,6 +2,8 @@
 #include "nodeapi/volume/claim_directory.h"
 
 #include "api/storage/replication.h"
+#include "node/volume/kept_store.h"
+#include "node/volume/nfs.h"
 #include "node/volume/volume_directory.h"
 
 namespace coracle::nodeapi {
@@ -11,6 +13,30 @@ constexpr Duration kMountPoll = milliseconds(200);
 constexpr Duration kMountWait = seconds(25);  // Clients give up a little later.
 
 }  // namespace
+
+// Unmounting may wait for the server.
+ClaimDirectory::~ClaimDirectory() {
+  host_.volumes.release(user_);
+  if (share_ == nullptr) return;
+  auto unmount = [share = std::move(share_)]() mutable {
+    share.reset();
+    return true;
+  };
+  host_.node.kept.queue().submit(
+      port::make_job(port::IfCancelled::kRun, std::move(unmount), [](bool) {}));
+}
+
+void ClaimDirectory::mount_share(const port::NfsShare& share) {
+  auto mount = [store = node::KeptStore(host_.node.ports.disk, host_.node.options), share] {
+    return store.mount(share);
+  };
+  const auto take = [this](Result<std::unique_ptr<port::NfsMount>> mounted) {
+    if (!mounted) return listener_.on_directory_opened(mounted.error());
+    if (share_ == nullptr) share_ = std::move(*mounted);
+    listener_.on_directory_opened(share_->path());
+  };
+  queue_.submit(jobs_, port::make_job(port::IfCancelled::kSkip, std::move(mount), take));
+}
 
 Result<std::string> ClaimDirectory::mount() const {
   const VolumeView view = host_.view(volume_);
@@ -38,6 +64,8 @@ void ClaimDirectory::open(const std::string& volume) {
     return poll_->arm(host_.now());
   }
   volume_.clear();
+  if (json::Tree tree; view.object && view.object->parse(tree)["spec"]["nfs"])
+    return mount_share(node::nfs_share({{}, tree.root()}));
   const bool is_local = view.is_served_here && view.unsupported_type.empty();
   auto locate = [&disk = host_.node.ports.disk, data = host_.node.options.data_directory,
                  path = host_.storage_path(volume),

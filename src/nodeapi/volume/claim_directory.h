@@ -25,7 +25,7 @@ class ClaimDirectory final : port::Alarm {
         queue_(queue),
         listener_(listener),
         poll_(host.node.ports.clock.timer(*this)) {}
-  ~ClaimDirectory() { host_.volumes.release(user_); }
+  ~ClaimDirectory();
 
   // For a volume that is on another node or gone, it is the place in this node's data directory.
   void open(const std::string& volume);
@@ -35,6 +35,7 @@ class ClaimDirectory final : port::Alarm {
 
  private:
   Result<std::string> mount() const;
+  void mount_share(const port::NfsShare& share);
   void on_alarm(port::Timer&) override;
 
   const VolumeHost& host_;
@@ -42,6 +43,7 @@ class ClaimDirectory final : port::Alarm {
   Listener& listener_;
   std::string volume_;  // if it is replicated
   std::string user_;
+  std::unique_ptr<port::NfsMount> share_;  // if it is an NFS volume
   Mono give_up_at_;
   std::unique_ptr<port::Timer> poll_;
   port::JobHandle jobs_;

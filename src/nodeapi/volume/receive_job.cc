@@ -5,10 +5,14 @@
 
 #include "base/backoff.h"
 #include "base/bytes.h"
+#include "base/log.h"
 #include "base/search.h"
 #include "node/image/layer.h"
+#include "node/volume/mount_table.h"
+#include "nodeapi/volume/kept_copy.h"
 #include "nodeapi/volume/mirror.h"
 #include "nodeapi/volume/staging.h"
+#include "port/may_exist.h"
 
 namespace coracle::nodeapi {
 namespace {
@@ -18,6 +22,7 @@ constexpr Duration kUploadSilenceMax = minutes(10);
 // Live passes are repeated until one is this short, because the last one takes about as long.
 constexpr Duration kShortPass = seconds(2);
 constexpr size_t kLivePassesMax = 3;
+constexpr uint32_t kUploadRootBytesMax = 4096;
 
 struct JobLink {
   port::Job& job;
@@ -36,12 +41,13 @@ class UploadSource final : public node::ByteSource {
   explicit UploadSource(const JobLink& link) : link_(link) {}
 
   Result<size_t> read(char* out, size_t bytes) override {
-    if (frame_left_ == 0 && !has_ended_) {
-      char length[4];
-      for (size_t got = 0; got < sizeof length;)
-        got += TRY(receive(length + got, sizeof length - got));
-      frame_left_ = get_u32(length);
-      has_ended_ = frame_left_ == 0;
+    while (frame_left_ == 0 && !has_ended_) {
+      const uint32_t length = get_u32(TRY(receive_exactly(4)).data());
+      const uint32_t size = length & ~api::kUploadRootFrame;
+      if (size == length)
+        has_ended_ = (frame_left_ = size) == 0;
+      else
+        root_ = TRY(receive_exactly(std::min(size, kUploadRootBytesMax)));
     }
     if (has_ended_) return size_t{0};
     Result<size_t> got = receive(out, std::min(bytes, frame_left_));
@@ -49,7 +55,15 @@ class UploadSource final : public node::ByteSource {
     return got;
   }
 
+  const std::string& root() const { return root_; }  // api::kUploadRootFrame
+
  private:
+  Result<std::string> receive_exactly(size_t bytes) {
+    std::string text(bytes, '\0');
+    for (size_t got = 0; got < bytes;)
+      got += TRY(receive(text.data() + got, bytes - got));
+    return text;
+  }
   Result<size_t> receive(char* out, size_t bytes) {
     Backoff pause(milliseconds(1), milliseconds(200));
     for (Duration waited; used_ == buffer_.size(); waited = waited + pause.next()) {
@@ -67,6 +81,7 @@ class UploadSource final : public node::ByteSource {
   }
 
   const JobLink link_;
+  std::string root_;
   std::string buffer_;
   size_t used_ = 0;
   size_t frame_left_ = 0;
@@ -124,15 +139,15 @@ class SourceClient final : public SyncPeer, http::TlsPolicy {
 
 class ReceiveJob final : public port::Job {
  public:
-  ReceiveJob(port::Disk& disk,
+  ReceiveJob(const node::KeptStore& store,
              port::JobContext& context,
              std::unique_ptr<const ReceiveStep> step,
              ReceiveListener& listener)
       : Job(port::IfCancelled::kSkip),
-        disk_(disk),
+        store_(store),
+        disk_(store.disk()),
         link_{*this, context, listener},
-        step_(std::move(step)),
-        staging_(disk, step_->path, step_->transfer.id) {}
+        step_(std::move(step)) {}
 
  private:
   void run() override {
@@ -144,58 +159,110 @@ class ReceiveJob final : public port::Job {
   }
   void done() override { link_.listener.on_step_done(outcome_); }
   Result<> run_phase();
-  Result<> import_archive();
+  Result<> check_claim_can_be_replaced();
+  Result<> install();
+  Result<> keep_replaced_data();
+  Result<> stage_import();
   Result<> copy_live();
   Result<> copy_final();
   Result<> mirror(SyncPeer& source, MirrorPass pass, bool has_earlier_pass);
   node::SpaceGuard space_guard() {
-    const std::string& directory = staging_.directory();
+    const std::string& directory = staging_->home();
     if (step_->is_replicated) return node::SpaceGuard::without_reserve(disk_, directory);
     return {disk_, directory,
-            node::space_reserve(disk_, {.directory = directory, .eviction = step_->eviction})};
+            node::space_reserve(disk_, {.directory = directory,
+                                        .eviction = step_->eviction,
+                                        .spare = std::make_shared<node::KeptStore>(store_)})};
   }
 
+  const node::KeptStore store_;
   port::Disk& disk_;
   const JobLink link_;
   const std::unique_ptr<const ReceiveStep> step_;
-  Staging staging_;
+  std::unique_ptr<Staging> staging_;
   Result<> outcome_;
 };
 
 Result<> ReceiveJob::run_phase() {
   const api::VolumeTransfer& transfer = step_->transfer;
+  const InstallMethod method =
+      step_->is_in_place ? InstallMethod::kInPlace : TRY(install_method(disk_, step_->path));
+  staging_ = std::make_unique<Staging>(disk_, step_->path, transfer.id, method);
+  if (transfer.phase == api::TransferPhase::kInstalling) return install();
+  TRY(keep_replaced_data());  // of an installation that another transfer has interrupted
   if (transfer.phase == api::TransferPhase::kNone) {
-    if (step_->removes_claim) TRY(staging_.set_claim_aside(OldData::kDelete));
-    return staging_.remove();
+    if (step_->removes_claim && method == InstallMethod::kRename)
+      TRY(staging_->set_moved_claim_aside());
+    return staging_->remove();
   }
-  // On another node than the claim's, a directory is a copy that an earlier import has left.
-  const bool replaces = transfer.from == transfer.to;
-  if (transfer.phase == api::TransferPhase::kInstalling)
-    return staging_.install(replaces ? OldData::kDelete : OldData::kKeep);
+  TRY(check_claim_can_be_replaced());
   const bool is_copying = transfer.phase == api::TransferPhase::kCopying;
   if (transfer.kind == api::TransferKind::kMove) return is_copying ? copy_live() : copy_final();
-  if (transfer.kind == api::TransferKind::kImport && replaces) TRY(staging_.check_claim_is_empty());
-  return is_copying ? import_archive() : staging_.check_sealed();
+  // On another node than the claim's, a directory is a copy that an earlier transfer has left.
+  if (transfer.kind == api::TransferKind::kImport && transfer.from == transfer.to)
+    TRY(staging_->check_claim_is_empty());
+  return is_copying ? stage_import() : staging_->check_sealed();
 }
 
-Result<> ReceiveJob::import_archive() {
-  if (step_->needs_directory) TRY(disk_.stat(step_->path));
-  TRY(staging_.remove());
-  TRY(staging_.prepare());
-  const std::unique_ptr<port::Tree> tree = TRY(staging_.open_copy());
-  UploadSource archive(link_);
+Result<> ReceiveJob::check_claim_can_be_replaced() {
+  const std::string& path = step_->path;
+  if (!step_->needs_directory && !port::may_exist(disk_, path)) return {};
+  if (TRY(disk_.stat(path)).type != port::FileType::kDirectory)
+    return fail(Code::kBadRequest, path + " is no directory");
+  if (!step_->replaced.share.source.empty()) return {};
+  if ((store_.data_directory() + "/").starts_with(path.ends_with('/') ? path : path + "/"))
+    return fail(Code::kBadRequest, path + " holds the node's data directory");
+  return node::check_no_mount_below(disk_, path);
+}
+
+// A state that was restored from a backup may repeat this phase long after it has ended.
+Result<> ReceiveJob::install() {
+  if (!staging_->check_sealed() && disk_.stat(step_->path)) {
+    const std::optional<node::DirectoryOwner> owner =
+        node::read_owner_file(disk_, node::owner_file(store_.data_directory(), step_->volume));
+    if (owner && has_word(owner->history, ',', step_->transfer.id)) return {};
+  }
+  TRY(staging_->install());
+  TRY(forget_taken_source(store_, step_->transfer.source));
+  return keep_replaced_data();
+}
+
+// The size of a replicated claim is for its own files, so the node keeps those that were replaced.
+Result<> ReceiveJob::keep_replaced_data() {
+  if (!staging_->has_replaced_data()) return {};
+  node::KeptRecord record = step_->replaced;
+  record.home = staging_->home();
+  if (!step_->is_replicated) return store_.keep(staging_->replaced(), record);
+  const Result<> kept = keep_as_copy(store_, join({record.home, "/", staging_->replaced()}), record,
+                                     step_->eviction, step_->link_bytes_max);
+  if (!kept)
+    LOG(kWarn, "nodeapi: cannot keep the replaced data of a replicated claim",
+        kv("volume", step_->volume), kv("error", kept.error().message));
+  return TRY(disk_.tree(record.home))->remove(staging_->replaced());
+}
+
+Result<> ReceiveJob::stage_import() {
+  TRY(staging_->remove());
+  TRY(staging_->prepare());
   node::SpaceGuard space = space_guard();
+  if (!step_->transfer.source.empty())
+    return stage_kept_data(store_, step_->transfer.source,
+                           {*staging_, step_->replaced.share, space, step_->link_bytes_max});
+  TRY(staging_->inherit_root());
+  const std::unique_ptr<port::Tree> tree = TRY(staging_->open_copy());
+  UploadSource archive(link_);
   TRY(node::unpack_volume(archive, *tree, space));
-  return staging_.seal();
+  if (!archive.root().empty()) TRY(staging_->unwrap(archive.root()));
+  return staging_->seal();
 }
 
 Result<> ReceiveJob::copy_live() {
-  TRY(staging_.prepare());
+  TRY(staging_->prepare());
   SourceClient source(link_, *step_);
   for (size_t pass = 0; pass < kLivePassesMax; ++pass) {
     const Mono began = link_.context.now();
     TRY(mirror(source, MirrorPass::kLive, pass > 0));
-    TRY(disk_.sync_file_system(staging_.directory()));
+    TRY(disk_.sync_file_system(staging_->directory()));
     if (link_.context.now() - began < kShortPass) break;
   }
   return {};
@@ -205,24 +272,24 @@ Result<> ReceiveJob::copy_final() {
   SourceClient source(link_, *step_);
   for (const MirrorPass pass : {MirrorPass::kFinal, MirrorPass::kVerify})
     TRY(mirror(source, pass, true));
-  return staging_.seal();
+  return staging_->seal();
 }
 
 Result<> ReceiveJob::mirror(SyncPeer& source, MirrorPass pass, bool has_earlier_pass) {
-  const std::unique_ptr<port::Tree> tree = TRY(staging_.open_copy());
+  const std::unique_ptr<port::Tree> tree = TRY(staging_->open_copy());
   VerifiedFiles verified;
-  TRY(verified.open(disk_, staging_.directory() + "/verified", has_earlier_pass));
+  TRY(verified.open(disk_, staging_->directory() + "/verified", has_earlier_pass));
   node::SpaceGuard space = space_guard();
   return mirror_claim(source, {*tree, verified, space}, pass);
 }
 
 }  // namespace
 
-std::unique_ptr<port::Job> make_receive_job(port::Disk& disk,
+std::unique_ptr<port::Job> make_receive_job(const node::KeptStore& store,
                                             port::JobContext& context,
                                             std::unique_ptr<const ReceiveStep> step,
                                             ReceiveListener& listener) {
-  return std::make_unique<ReceiveJob>(disk, context, std::move(step), listener);
+  return std::make_unique<ReceiveJob>(store, context, std::move(step), listener);
 }
 
 }  // namespace coracle::nodeapi

@@ -7,6 +7,7 @@
 #include "api/pod/volume_transfer.h"
 #include "node/image/node_images.h"
 #include "node/image/peer/peer_client.h"
+#include "node/volume/kept_store.h"
 #include "port/jobs.h"
 
 namespace coracle::nodeapi {
@@ -19,7 +20,10 @@ struct ReceiveStep {
   bool removes_claim = false;      // and with this the claim's too.
   bool needs_directory = false;    // Without it, its disk may not be mounted.
   bool is_replicated = false;      // The claim is a file system of its own.
+  bool is_in_place = false;        // Others may know the directory, so it is never renamed.
   node::Thresholds eviction = {};  // A copy stops short of them.
+  node::KeptRecord replaced;       // The record for the data that it replaces, without `home`.
+  size_t link_bytes_max = 0;       // for a copy from this node's kept data
   port::Endpoint source;
   http::TlsClientOptions tls;
 };
@@ -37,7 +41,7 @@ class ReceiveListener {
   ~ReceiveListener() = default;
 };
 
-std::unique_ptr<port::Job> make_receive_job(port::Disk& disk,
+std::unique_ptr<port::Job> make_receive_job(const node::KeptStore& store,
                                             port::JobContext& context,
                                             std::unique_ptr<const ReceiveStep> step,
                                             ReceiveListener& listener);

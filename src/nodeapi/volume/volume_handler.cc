@@ -3,8 +3,8 @@
 
 #include "api/certificate_signers.h"
 #include "api/credential_records.h"
+#include "api/storage/replication.h"
 #include "base/bytes.h"
-#include "base/log.h"
 #include "base/search.h"
 #include "cluster/status_answer.h"
 #include "nodeapi/volume/staging.h"
@@ -43,6 +43,7 @@ VolumeHandler::VolumeHandler(const VolumeHost& host)
   api::for_each(host_.node.client.state(), api::kPersistentVolume, {},
                 [this](const api::ObjectRef& volume) {
                   on_change({api::ChangeType::kAdded, 0, {}, volume});
+                  clean_up_failed_import(*volume);
                 });
   timer_->arm(host_.now());
 }
@@ -64,13 +65,17 @@ Result<> VolumeHandler::route(http::Request& request, http::Response& response) 
   if (!request.peer.verified ||
       (client != api::kServersAsClient && (!is_sync || api::certified_node(client).empty())))
     return not_entitled();
-  const bool is_get = action == "status" || action == kArchiveRequest;
-  if ((!is_get && !is_sync && action != "upload") || request.method != (is_get ? "GET" : "POST"))
+  const bool is_get = action == kArchiveRequest || has_word("status,contents,kept", ',', action);
+  if ((!is_get && !is_sync && action != "upload" && action != "discard") ||
+      request.method != (is_get ? "GET" : "POST"))
     return volume_error(Code::kNotFound, "path not found");
   const std::string name(parts[2]);
   const VolumeView view = host_.view(name);
   if (is_sync) TRY(admit_target(request, view));
   TRY(response.vouch(budget::reserved_owner(client)));
+  if (action == "kept") return inventory_.list_kept(query_value(request, "continue"), response);
+  if (action == "discard") return inventory_.discard(name, response);
+  if (action == "contents") return inventory_.describe(name, response);
   Volume& volume = activate(name);
   if (action == "status") {
     json::Tree tree;
@@ -115,8 +120,7 @@ Result<> VolumeHandler::admit_target(const http::Request& request, const VolumeV
   if (move.phase == api::TransferPhase::kCopying) return {};
   const std::string name(view.object->name());
   if (!view.is_locked) return volume_error(Code::kBadRequest, "the lock of the volume was removed");
-  if (host_.is_in_use(name))
-    return volume_error(Code::kConflict, "waiting for the claim's Pods to end");
+  if (host_.is_in_use(name)) return volume_error(Code::kConflict, kWaitingForPods);
   activate(name).final_move = move.id;
   return {};
 }
@@ -188,23 +192,20 @@ void VolumeHandler::find_leftovers() {
       scan_, port::make_job(port::IfCancelled::kSkip, std::move(list), take));
 }
 
+// node::KeptData sees to the other directories that no volume points to.
 void VolumeHandler::take_leftover(const std::string& entry) {
   const std::string name = entry.substr(0, entry.find('.'));
-  const std::string_view suffix = std::string_view(entry).substr(name.size());
-  if (!name.starts_with("pvc-") || volumes_.contains(name)) return;
-  if (suffix == kStagingSuffix) return receiver_of(name).reconcile();
-  const VolumeView view = host_.view(name);
-  const bool is_old = suffix.empty() ? !view.is_served_here : suffix.starts_with(kKeptCopySuffix);
-  if (!is_old || view.transfer.id.empty() || view.transfer.needs_target()) return;
-  const std::string path = host_.storage_path(entry);
-  LOG(kWarn, "nodeapi: keeping an old copy of a volume", kv("path", path));
-  const node::AgentPorts& ports = host_.node.ports;
-  if (events_ == nullptr)
-    events_ = std::make_unique<api::EventRecorder>(host_.node.client, ports.clock, ports.random,
-                                                   api::EventSource{"kubelet", host_.name()});
-  events_->warning(*view.object, "OldCopyKept",
-                   join({"node ", host_.name(), " keeps an old copy in ", path,
-                         "; delete it when it is no longer needed"}));
+  if (name.starts_with("pvc-") && !volumes_.contains(name) && entry == join({name, kStagingSuffix}))
+    receiver_of(name).reconcile();
+}
+
+// A power cut may have left its copy in a place that the scan of the data directory does not see.
+void VolumeHandler::clean_up_failed_import(const api::Object& volume) {
+  if (!contains(volume.text(), api::kTransferAnnotation) || api::is_replicated(volume)) return;
+  const std::string name(volume.name());
+  const api::VolumeTransfer transfer = host_.view(name).transfer;
+  if (transfer.phase == api::TransferPhase::kFailed && transfer.to == host_.name())
+    receiver_of(name);
 }
 
 void VolumeHandler::on_drained(http::Response& response) {
@@ -214,6 +215,7 @@ void VolumeHandler::on_drained(http::Response& response) {
 }
 
 void VolumeHandler::on_gone(http::Response& response) {
+  inventory_.on_gone(response);
   for (auto& [name, volume] : volumes_) {
     if (volume.sender != nullptr) volume.sender->on_gone(response);
     if (volume.receiver != nullptr) volume.receiver->on_gone(response);

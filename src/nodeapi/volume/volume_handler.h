@@ -4,6 +4,7 @@
 //   GET  archive           a tar stream, which is aborted if it cannot be completed
 //   POST upload?id=        upgrades to the stream of an import
 //   POST entries, blocks   sync_wire.h, also for the node that the claim is being moved to
+//   contents, kept, discard  volume_inventory.h
 // Only servers are admitted, and their node proxy admits only administrators. A volume has a sender
 // or a receiver, and the timer runs, only while there is work.
 #pragma once
@@ -14,6 +15,7 @@
 
 #include "http/server.h"
 #include "nodeapi/volume/volume_host.h"
+#include "nodeapi/volume/volume_inventory.h"
 
 namespace coracle::nodeapi {
 
@@ -45,6 +47,7 @@ class VolumeHandler final : public http::Site, api::Feed, port::Alarm {
   Volume& activate(std::string_view name);
   VolumeReceiver& receiver_of(const std::string& name);
   bool reconcile(const std::string& name, Volume& volume);  // false: nothing is left to do
+  void clean_up_failed_import(const api::Object& volume);
   void find_leftovers();
   void take_leftover(const std::string& entry);
   void on_change(const api::Change& change) override;
@@ -54,7 +57,7 @@ class VolumeHandler final : public http::Site, api::Feed, port::Alarm {
   const std::unique_ptr<port::Timer> timer_;
   std::map<std::string, Volume> volumes_;
   bool needs_scan_ = true;
-  std::unique_ptr<api::EventRecorder> events_;  // made for the first Event
+  VolumeInventory inventory_{host_};
   port::JobHandle scan_;
 };
 

@@ -27,6 +27,7 @@ VolumeView VolumeHost::view(std::string_view volume) const {
   view.is_node_ready = api::is_condition_true(own["status"], "Ready");
   view.is_movable = api::is_movable(root);
   view.is_released = view.object->deleting() && root["status"]["phase"].string() != "Bound";
+  view.is_held_by_budget = bool{root["metadata"]["annotations"][api::kTransferObstacle]};
   view.is_locked = bool{root["metadata"]["annotations"][api::kVolumeLocked]};
   return view;
 }

@@ -11,6 +11,8 @@
 
 namespace coracle::nodeapi {
 
+inline constexpr const char* kWaitingForPods = "waiting for the claim's Pods to end";
+
 // A PersistentVolume as this node sees it.
 struct VolumeView {
   api::ObjectRef object;  // null if there is none
@@ -20,11 +22,12 @@ struct VolumeView {
   bool is_node_ready = false;
   bool is_movable = false;
   bool is_locked = false;
-  bool is_released = false;  // Its directory may be being removed.
+  bool is_held_by_budget = false;  // api::kTransferObstacle
+  bool is_released = false;        // Its directory may be being removed.
 };
 
 struct VolumeHost {
-  const node::Surroundings& node;
+  node::Surroundings& node;
   node::NodeVolumes& volumes;
   port::HostNetwork& network;
   const std::string& ca_pem;  // These two may be renewed in place.

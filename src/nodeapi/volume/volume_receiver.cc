@@ -4,6 +4,7 @@
 #include "api/storage/replication.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/volume/nfs.h"
 #include "nodeapi/volume/tree_walk.h"
 
 namespace coracle::nodeapi {
@@ -38,6 +39,7 @@ void VolumeReceiver::reconcile() {
   if (!view.transfer.needs_target() || view.transfer.to != host_.name()) view.transfer = {};
   if (view.transfer.id != transfer_.id || view.transfer.phase != transfer_.phase)
     enter(view.transfer);
+  transfer_.ignores_budgets = view.transfer.ignores_budgets;  // A command may set it later.
   is_step_done_ = is_step_done_ || is_unknown;
   if (job_.is_pending() || directory_.is_opening() || is_reporting_ || host_.now() < retry_at_)
     return;
@@ -45,6 +47,9 @@ void VolumeReceiver::reconcile() {
     obstacle_ = "the target node is not ready";  // The controller would lift the lock at once.
     return;
   }
+  if (next_phase_ == TransferPhase::kStopping && view.is_held_by_budget &&
+      transfer_.kind == api::TransferKind::kMove)
+    return;
   if (next_phase_ != TransferPhase::kNone) return report(*view.object);
   if (is_step_done_) return;
   if (path_.empty() || directory_.is_lost()) return directory_.open(volume_);
@@ -77,13 +82,17 @@ void VolumeReceiver::remove_moved_claim() {
 Result<> VolumeReceiver::start_step(const VolumeView& view) {
   const bool is_move = transfer_.kind == api::TransferKind::kMove;
   const bool is_copying = transfer_.phase == TransferPhase::kCopying;
-  if (is_copying && !is_move && !upload_.has_begun()) {
+  if (is_copying && !is_move && transfer_.source.empty() && !upload_.has_begun()) {
     if (host_.now() - entered_ < kUploadBeginsWithin) return {};
     return fail(Code::kTimeout, "the command was interrupted");
   }
-  if (!is_copying && (transfer_.needs_target() || removes_claim_) && host_.is_in_use(volume_))
+  if (!is_copying && (transfer_.needs_target() || removes_claim_) && host_.is_in_use(volume_)) {
+    obstacle_ = kWaitingForPods;
     return {};
+  }
+  if (obstacle_ == kWaitingForPods) obstacle_.clear();
   auto step = std::make_unique<ReceiveStep>();
+  describe_volume(view, *step);
   if (transfer_.can_be_cancelled()) {
     if (view.is_movable ? path_ != host_.storage_path(volume_) : !view.is_served_here)
       return fail(Code::kBadRequest,
@@ -92,18 +101,41 @@ Result<> VolumeReceiver::start_step(const VolumeView& view) {
     if (!std::exchange(has_live_copy_, false) && is_move && !is_copying)
       return fail(Code::kUnavailable, "the last pass was interrupted");
     if (is_move) TRY(find_source(*step));
-    if (view.is_movable) step->eviction = host_.node.options.eviction;
-    step->is_replicated = api::is_replicated(*view.object);
-    step->needs_directory = !view.is_movable && !step->is_replicated;
+    TRY(check_kept_source());
     step->version = view.object->version();
   }
   step->volume = volume_;
   step->path = path_;
   step->transfer = transfer_;
   step->removes_claim = removes_claim_ && !view.is_served_here;
-  queue_->submit(
-      job_, make_receive_job(host_.node.ports.disk, queue_->context(), std::move(step), *this));
+  const node::KeptStore store(host_.node.ports.disk, host_.node.options);
+  queue_->submit(job_, make_receive_job(store, queue_->context(), std::move(step), *this));
   return {};
+}
+
+void VolumeReceiver::describe_volume(const VolumeView& view, ReceiveStep& step) const {
+  const node::AgentPorts& ports = host_.node.ports;
+  json::Tree tree;
+  const json::Node volume = view.object ? view.object->parse(tree) : json::Node();
+  const json::Node spec = volume["spec"];
+  step.is_replicated = view.object && api::is_replicated(*view.object);
+  step.needs_directory = !view.is_movable && !step.is_replicated;
+  step.is_in_place = spec["nfs"] || (spec["hostPath"] && view.is_served_here);
+  if (!step.needs_directory) step.eviction = host_.node.options.eviction;
+  step.link_bytes_max = ports.budget.memory.capacity() / 4;
+  step.replaced.id = node::kept_id(ports.random.next());
+  step.replaced.reason = node::kKeptReplaced;
+  step.replaced.owner = node::DirectoryOwner::of_volume(volume);
+  step.replaced.owner.volume = volume_;
+  step.replaced.kept_at = rfc3339(ports.clock.corrected_wall());
+  if (spec["nfs"]) step.replaced.share = node::nfs_share({{}, volume});
+}
+
+// A directory that has become that of a volume again is no longer free to take.
+Result<> VolumeReceiver::check_kept_source() const {
+  const std::string& source = transfer_.source;
+  if (source.empty() || !host_.view(source).is_served_here) return {};
+  return fail(Code::kConflict, join({"the directory ", source, " is in use by its volume"}));
 }
 
 Result<> VolumeReceiver::find_source(ReceiveStep& step) const {
@@ -127,6 +159,8 @@ Result<> VolumeReceiver::find_source(ReceiveStep& step) const {
 
 void VolumeReceiver::on_step_done(const Result<>& outcome) {
   const TransferPhase phase = transfer_.phase;
+  if (phase == TransferPhase::kNone || phase == TransferPhase::kInstalling)
+    host_.node.kept.on_data_kept();
   if (outcome) {
     obstacle_.clear();
     has_live_copy_ = phase == TransferPhase::kCopying;
@@ -197,7 +231,8 @@ void VolumeReceiver::on_received(size_t bytes, std::string_view obstacle) {
 
 Result<> VolumeReceiver::begin_upload(std::string_view id, http::Response& response) {
   if (id != transfer_.id || transfer_.phase != TransferPhase::kCopying ||
-      transfer_.kind == api::TransferKind::kMove || upload_.has_begun())
+      transfer_.kind == api::TransferKind::kMove || !transfer_.source.empty() ||
+      upload_.has_begun())
     return fail(Code::kConflict, "no import waits for an archive");
   TRY(upload_.begin(response));
   reconcile();

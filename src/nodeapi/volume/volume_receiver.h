@@ -35,6 +35,8 @@ class VolumeReceiver final : ClaimDirectory::Listener, ReceiveListener, api::Cal
  private:
   void enter(const api::VolumeTransfer& transfer);
   Result<> start_step(const VolumeView& view);
+  void describe_volume(const VolumeView& view, ReceiveStep& step) const;
+  Result<> check_kept_source() const;
   Result<> find_source(ReceiveStep& step) const;
   void report(const api::Object& volume);
   bool may_resume(const Error& error);

@@ -107,11 +107,11 @@ refuses "use --force" volume import db backup.tar --to h4
 volume import db backup.tar --to h4 --force
 power_on 5
 counts_on db 4
-reports_old_copy() { kc get events -A --field-selector reason=OldCopyKept | grep "${path[5]}"; }
+reports_old_copy() { kc get events -A --field-selector reason=OldCopyKept | grep "node h5 keeps"; }
 eventually 60 reports_old_copy
 volume move db --to h5
 arrives_on 5
-same_tree in/files "${path[5]}".old-*/files
+same_tree in/files "$storage/.coracle/kept-$(volume kept | awk '$4 == "h5" && $5 == "OldCopy" {print $1}')/files"
 
 echo "-- The node was reflashed."
 crash 5

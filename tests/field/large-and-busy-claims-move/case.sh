@@ -79,15 +79,16 @@ END
   create_claim "$1"
   eventually_equal 20 "h4 Bound" claim_row "$1"
 }
-bind_claim nfs 'nfs: {server: 127.0.0.1, path: /}'
-refuses "NFS volumes are not supported" volume export nfs -
+bind_claim csi 'csi: {driver: example.com, volumeHandle: one}'
+refuses "CSI volumes are not supported" volume export csi -
 bind_claim ssd "local: {path: $PWD/ssd/records/}"
 volume import ssd busy.tar
 equal "a volume on another disk" "$(volume export ssd - | tar -xO ./state)" state
 refuses "only volumes of the local-path provisioner" volume move ssd --to h5
 host 4 mount -t tmpfs tmpfs "$PWD/ssd/records"
-refuses "is a mount point" volume import ssd busy.tar
+volume import ssd busy.tar
+equal "a whole disk" "$(host 4 cat "$PWD/ssd/records/state")" state
 host 4 umount "$PWD/ssd/records"
 volume ls
 kc delete pvc --all
-kc delete pv nfs ssd
+kc delete pv csi ssd

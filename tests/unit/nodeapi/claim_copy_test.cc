@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "node/image/layer.h"
+#include "node/volume/kept_store.h"
 #include "nodeapi/volume/claim_archive.h"
 #include "nodeapi/volume/mirror.h"
 #include "nodeapi/volume/staging.h"
@@ -71,7 +72,9 @@ class ClaimCopy : public ::testing::Test, public SyncPeer {
       TRY(staging.seal());
       phase = 1;
     }
-    if (phase == 1) TRY(staging.install(OldData::kKeep));
+    if (phase == 1) TRY(staging.install());
+    const node::KeptStore store(disk, node::AgentOptions());
+    TRY(store.keep(staging.replaced(), {"01", "Replaced", {}, staging.home()}));
     phase = 2;
     return staging.remove();
   }
@@ -218,14 +221,81 @@ TEST_F(ClaimCopy, APowerCutAtAnyStepLeavesBothCopiesWhole) {
     ASSERT_TRUE(phase == 1 || found == (phase == 0 ? earlier : wanted)) << found;
     ASSERT_TRUE(move(disk, phase));
     ASSERT_EQ(describe_tree(disk, "/storage/pv"), wanted);
-    ASSERT_EQ(describe_tree(disk, "/storage/pv.old-01"), earlier);
+    ASSERT_EQ(describe_tree(disk, "/storage/.coracle/kept-01"), earlier);
+  }
+}
+
+TEST_F(ClaimCopy, AMountPointIsReplacedInPlaceThroughAnyPowerCut) {
+  put("lost+found/#12", "rescued");
+  ASSERT_TRUE((*source.tree("/claim"))->set_owner("", 999, 999));
+  ClaimArchive stream = archive();
+  const std::string whole = *node::read_whole(stream, SIZE_MAX);
+  // `phase` stands for the annotation. The claim has entries of the same names as the archive.
+  const auto import = [&](port::Disk& disk, int& phase) -> Result<> {
+    Staging staging(disk, "/usb", "01", InstallMethod::kInPlace);
+    if (phase == 0) {
+      TRY(staging.remove());
+      TRY(staging.prepare());
+      node::StringSource bytes(whole);
+      node::SpaceGuard space(disk, "/", {});
+      TRY(node::unpack_volume(bytes, *TRY(staging.open_copy()), space));
+      TRY(staging.seal());
+      phase = 1;
+    }
+    if (phase == 1) TRY(staging.install());
+    TRY(node::KeptStore(disk, node::AgentOptions())
+            .keep(staging.replaced(), {"01", "", {}, "/usb"}));
+    phase = 2;
+    return staging.remove();
+  };
+  bool was_cut = true;
+  for (uint64_t seed = 4; was_cut; ++seed) {
+    SCOPED_TRACE(seed);
+    port_sim::SimDisk sim(seed, world.machine().clock());
+    port::Disk& disk = sim;
+    ASSERT_TRUE(disk.make_directories("/usb/a/earlier") && disk.write_file("/usb/z", "old", 0600));
+    const std::string earlier = describe_tree(disk, "/usb");
+    ASSERT_TRUE(disk.make_directories("/usb/lost+found") && disk.sync_file_system("/"));
+    sim.faults().power_off_at = sim.platter().operations() + seed / 4;
+    int phase = 0;
+    was_cut = !import(disk, phase);
+    sim.power_off();
+    sim.faults().power_off_at = 0;
+    sim.power_on();
+    ASSERT_TRUE(import(disk, phase));
+    ASSERT_EQ(describe_tree(disk, "/usb/.coracle/kept-01"), earlier);
+    ASSERT_TRUE(
+        disk.remove_tree("/usb/.coracle") &&
+        (*disk.tree("/usb"))->set_mode("lost+found", source.stat("/claim/lost+found")->mode));
+    ASSERT_EQ(describe_tree(disk, "/usb"), describe_tree(source, "/claim"));
+  }
+}
+
+TEST_F(ClaimCopy, APodCannotLeadAnImportOutOfItsClaim) {
+  ASSERT_TRUE(target.make_directories("/usb/.coracle") && target.make_directories("/etc/01"));
+  ASSERT_TRUE(target.write_file("/etc/key", "k", 0600));
+  ASSERT_TRUE((*target.tree("/usb"))->make_symlink("/etc", ".coracle/transfer"));
+  Staging staging(target, "/usb", "01", InstallMethod::kInPlace);
+  EXPECT_FALSE(staging.prepare());
+  EXPECT_FALSE(staging.open_copy());
+  EXPECT_TRUE(staging.remove());
+  EXPECT_TRUE(target.stat("/etc/key"));
+}
+
+TEST_F(ClaimCopy, TimesOutsideTheRangeOfATarHeaderSurvive) {
+  for (const Wall at : {unix_time(9'000'000'000), unix_time(-86'400), Wall{-500'000'000},
+                        Wall{-1'250'000'000}, Wall{9'000'000'000'000'000'001}}) {
+    ASSERT_TRUE((*source.tree("/claim"))->set_modified("z", at));
+    ClaimArchive stream = archive();
+    ASSERT_TRUE(unpack(*node::read_whole(stream, SIZE_MAX)));
+    EXPECT_EQ(target.stat(copy + "/z")->modified.ns, at.ns);
   }
 }
 
 TEST_F(ClaimCopy, ACopyWithoutItsSealIsNotInstalled) {
   Staging staging(target, "/storage/pv", "01");
   ASSERT_TRUE(staging.prepare() && staging.seal() && staging.prepare());
-  EXPECT_FALSE(staging.install(OldData::kDelete));
+  EXPECT_FALSE(staging.install());
 }
 
 }  // namespace

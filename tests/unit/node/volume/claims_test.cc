@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/unit/node/agent_fixture.h"
+#include "tests/unit/node/volume/mount_tables.h"
 
 namespace coracle::node {
 namespace {
@@ -41,6 +42,7 @@ std::string replaced(std::string text, const std::string& from, const std::strin
 
 class ClaimsTest : public AgentTest {
  protected:
+  ClaimsTest() { write_mount_table(machine_.disk(), "self"); }
   void begin(const std::string& pod = kClaiming) {
     start();
     load_busybox();
@@ -253,10 +255,9 @@ class MovedClaimTest : public ClaimsTest {
     run(seconds(5));
     EXPECT_TRUE(has_event(
         "FailedMount: MountVolume.SetUp failed for volume \"pv-1\" : the data of claim \"data\" "
-        "are "
-        "gone: /data/storage/pv-1 does not exist on node gw-1. Restore that directory. To start "
-        "without the data, run `mkdir -p -m 777 /data/storage/pv-1` there, or delete the claim and "
-        "the Pod"));
+        "are missing: /data/storage/pv-1 does not exist on node gw-1. Look for a copy with "
+        "`coracle volume kept`, or import an archive. Only if there is none, run `mkdir -p -m 777 "
+        "/data/storage/pv-1` there to start without the data"));
     EXPECT_TRUE(sandboxes_.shims.empty());
     EXPECT_FALSE(machine_.disk().stat("/data/storage/pv-1"));
   }
@@ -269,6 +270,8 @@ TEST_F(MovedClaimTest, FollowsTheDataDirectoryAndIsDeletedThere) {
   begin();
   EXPECT_TRUE(mounts("/data/storage/pv-1"));
   EXPECT_FALSE(machine_.disk().stat("/old"));
+  cluster_.remove(api::kPod, "default", "web", 0);
+  run(seconds(5));
   bind(replaced(replaced(moved_, "{phase: Bound}", "{phase: Released}"), "name: pv-1",
                 "name: pv-1\n  deletionTimestamp: '2026-01-01T00:00:00Z'"));
   run(seconds(1));
@@ -331,8 +334,13 @@ TEST_F(ClaimsTest, ADeletedVolumeLosesItsDirectoryAndThenItsFinalizer) {
   const std::string going =
       replaced(kVolume, "name: pv-1", "name: pv-1\n  deletionTimestamp: '2026-01-01T00:00:00Z'");
   const std::string released = replaced(going, "{phase: Bound}", "{phase: Released}");
+  cluster_.put(api::kPersistentVolume, released);
+  run(seconds(10));
+  EXPECT_TRUE(machine_.disk().stat("/data/storage/pv-1/file")) << "its Pod still runs";
+  EXPECT_TRUE(has_event("VolumeFailedDelete: a Pod still uses the volume"));
   cluster_.put(api::kPersistentVolume, replaced(released, "/data/storage/pv-1", "/data/pods"));
-  run(seconds(1));
+  cluster_.remove(api::kPod, "default", "web", 0);
+  run(seconds(30));
   EXPECT_TRUE(machine_.disk().stat("/data/pods"));
   EXPECT_TRUE(
       has_event("VolumeFailedDelete: cannot delete \"/data/pods\": it is not the directory in "

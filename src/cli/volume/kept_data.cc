@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The commands for the data that nodes keep (node/volume/kept_store.h). Each node lists its own.
+#include "base/bytes.h"
+#include "cli/cli.h"
+#include "cli/json_output.h"
+#include "cli/printable.h"
+#include "cli/volume/commands.h"
+#include "cli/volume/replacement.h"
+#include "cli/volume/table.h"
+#include "node/image/space_guard.h"
+
+namespace coracle::cli {
+namespace {
+
+constexpr TableColumn kKeptColumns[] = {
+    {"ID", "id"},         {"NAMESPACE", "namespace"}, {"CLAIM", "claim"},    {"NODE", "node"},
+    {"REASON", "reason"}, {"SIZE", "size"},           {"EXPIRES", "expires"}};
+
+// The lists of all nodes. Nodes that cannot be asked are named in a warning.
+struct KeptList {
+  json::Tree tree;
+  json::Node items = tree.make_object().array("items");
+  bool is_complete = true;
+};
+
+Result<> add_kept_data(VolumeApi& api, std::string_view node, json::Node items) {
+  for (Document page; TRY(api.next_page(volume_route(node, "-", "kept"), page));) {
+    for (const json::Node found : page.root["items"]) {
+      const json::Node item = items.append(found);
+      item.set("node", node);
+      const json::Node bytes = item["bytes"];
+      item.set("size", bytes ? node::human_size(static_cast<uint64_t>(bytes.integer())) : "");
+      const json::Node left = item["secondsLeft"];
+      item.set("expires", left ? "in " + human_duration(seconds(left.integer())) : "never");
+    }
+  }
+  return {};
+}
+
+Result<> read_kept_list(VolumeApi& api, KeptList& list) {
+  for (Document page; TRY(api.next_page("/api/v1/nodes", page));) {
+    for (const json::Node node : page.root["items"]) {
+      const bool is_ready = is_node_ready(node);
+      const Result<> added = is_ready ? add_kept_data(api, object_name(node), list.items)
+                                      : refused({"it is not ready"});
+      if (!added && is_ready && api.session().status() == 403) return added;
+      // A release that does not know the request keeps nothing.
+      if (added || (is_ready && api.session().status() == 404)) continue;
+      list.is_complete = false;
+      print_error(printable(join({"warning: cannot ask node ", object_name(node),
+                                  " for its kept data: ", added.error().message})) +
+                  "\n");
+    }
+  }
+  return {};
+}
+
+// The copies of one volume have the same ID on all nodes, so NODE/ID is accepted too.
+Result<json::Node> find_by_id(json::Node items, std::string_view id) {
+  json::Node found;
+  for (const json::Node item : items) {
+    const std::string full = join({item["node"].string(), "/", item["id"].string()});
+    if (item["id"].string() != id && full != id) continue;
+    if (found) return refused({"several nodes have data with this ID; write it as ", full});
+    found = item;
+  }
+  if (!found)
+    return refused({"no node keeps data with the ID ", id, "; see `coracle volume kept`"});
+  return found;
+}
+
+// Only the data that one node has set aside have a known order.
+Result<json::Node> find_newest(json::Node items, const Claim& claim) {
+  json::Node found;
+  for (const json::Node item : items) {
+    if (item["namespace"].string() != claim.ns() || item["claim"].string() != claim.name())
+      continue;
+    if (found && (found["node"].string() != item["node"].string() || !found["sequence"] ||
+                  !item["sequence"]))
+      return refused({"there are several copies; name one by its ID in `coracle volume kept`"});
+    if (!found || item["sequence"].integer() > found["sequence"].integer()) found = item;
+  }
+  if (!found) return refused({"no node keeps data of this claim; see `coracle volume kept`"});
+  return found;
+}
+
+Result<> create_claim_like(Claim& claim, json::Node kept) {
+  if (kept["capacity"].string().empty())
+    return refused({"the claim does not exist, and its size is not known; create it first"});
+  json::Tree tree;
+  const json::Node spec = tree.make_object();
+  spec.set("storageClassName", kept["class"].string());
+  spec.array("accessModes").append(kept["accessMode"].string());
+  spec.object("resources").object("requests").set("storage", kept["capacity"].string());
+  TRY(claim.create(spec));
+  print(join({"created claim ", claim.name(), "\n"}));
+  return {};
+}
+
+}  // namespace
+
+Result<> list_kept_data(VolumeApi& api, const Config& config) {
+  KeptList list;
+  TRY(read_kept_list(api, list));
+  for (const json::Node item : list.items) {
+    if (!config.claim_namespace.empty() && item["namespace"].string() != config.claim_namespace)
+      list.items.remove_child(item);
+  }
+  list.tree.root().set("complete", list.is_complete);
+  if (wants_json(config))
+    print_json(list.tree.root());
+  else
+    print_table(kKeptColumns, list.items);
+  return {};
+}
+
+Result<> recover_claim(VolumeApi& api, Claim& claim, std::string_view id, const Config& config) {
+  KeptList list;
+  TRY(read_kept_list(api, list));
+  const json::Node kept =
+      TRY(id.empty() ? find_newest(list.items, claim) : find_by_id(list.items, id));
+  if (Result<> loaded = claim.load(); !loaded)
+    TRY(api.session().status() == 404 ? create_claim_like(claim, kept) : std::move(loaded));
+  const std::string_view holder = kept["node"].string();
+  Replacement replacement(api, claim, config);
+  TRY(replacement.prepare(holder));
+  if (replacement.node() != holder)
+    return refused({"the data are on node ", holder, ", but node ", replacement.node(),
+                    " serves the claim; let its Pod run on ", holder, " first"});
+  api::VolumeTransfer wanted = replacement.wanted_transfer();
+  wanted.source = kept["id"].string();
+  Transfer transfer(api, claim);
+  TRY(transfer.begin(wanted));
+  TRY(transfer.wait_until_completed());
+  print(
+      printable(join({"recovered ", claim.name(), " from ", wanted.source, " on node ", holder})) +
+      "\n");
+  replacement.print_way_back();
+  return {};
+}
+
+Result<> discard_kept_data(VolumeApi& api, std::string_view id) {
+  KeptList list;
+  TRY(read_kept_list(api, list));
+  const json::Node kept = TRY(find_by_id(list.items, id));
+  const std::string_view holder = kept["node"].string();
+  TRY(api.post(volume_route(holder, http::percent_encode(kept["id"].string()), "discard")));
+  print(join({"discarded ", id, " on node ", holder, "\n"}));
+  return {};
+}
+
+}  // namespace coracle::cli
