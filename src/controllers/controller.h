@@ -29,6 +29,9 @@ class TimeZones;
 
 namespace coracle::controllers {
 
+// A stored object that is damaged is not gone. A plan that depends on it looks again after this.
+inline constexpr Duration kRetryUnreadable = minutes(1);
+
 class PlanMemory;
 class ReadAhead;
 

@@ -41,6 +41,10 @@ struct Deleter final : api::Visitor {
     bytes += instance->text().size();
     return !is_full();
   }
+  void on_unreadable() override {
+    found = true;
+    plan.again_after = kRetryUnreadable;
+  }
   api::Plan& plan;
   size_t bytes = 0;
   bool found = false;

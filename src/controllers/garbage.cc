@@ -48,6 +48,16 @@ bool has_dependents(const api::State& state, std::string_view uid) {
   return any_dependent(state, uid, true, [](const api::ObjectRef&) { return true; });
 }
 
+bool has_unreadable_dependent(const api::State& state, std::string_view uid) {
+  struct Search final : api::Visitor {
+    bool visit(const api::ObjectRef&) override { return !found; }
+    void on_unreadable() override { found = true; }
+    bool found = false;
+  } search;
+  state.list_owned_by(uid, search);
+  return search.found;
+}
+
 json::Node owner_reference(json::Node object, std::string_view uid) {
   for (const json::Node reference : object["metadata"]["ownerReferences"]) {
     if (reference["uid"].string() == uid) return reference;
@@ -194,7 +204,12 @@ void plan_orphaning(const Now& now, const Parsed& owner, api::Plan& plan) {
     plan.calls.push_back(drop_references(parse(dependent), {owner.ref->uid()}));
     return defer_if_full(plan);
   });
-  if (plan.calls.empty()) plan.calls.push_back(drop_finalizer(owner, kOrphan));
+  if (!plan.calls.empty()) return;
+  // An unreadable dependent would keep its reference, and be deleted once it is repaired.
+  if (has_unreadable_dependent(now.state, owner.ref->uid()))
+    plan.again_after = kRetryUnreadable;
+  else
+    plan.calls.push_back(drop_finalizer(owner, kOrphan));
 }
 
 // The dependents were woken by the owner's deletion and see to themselves.

@@ -57,6 +57,12 @@ class Sweep final : public api::Visitor {
       ++remains_.finalizers[std::string(finalizer.string())];
     return true;
   }
+  // It holds the namespace, and with a Pod all that the Pod may use, until it is repaired or
+  // deleted.
+  void on_unreadable() override {
+    ++left;
+    plan_.again_after = kRetryUnreadable;
+  }
   size_t left = 0;
 
  private:

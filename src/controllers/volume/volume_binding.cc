@@ -15,7 +15,6 @@ namespace {
 using api::Subresource;
 
 constexpr std::string_view kInTree = "kubernetes.io/";
-constexpr Duration kRetryUnreadable = minutes(1);  // a stored object that is damaged is not gone
 
 // --- One claim
 
@@ -97,7 +96,7 @@ bool ClaimPlan::take_default_class() {
 
 void ClaimPlan::wait_for_consumer() {
   std::string pods;
-  for (const ClaimUser& user : users_of(now_.state, claim_))
+  for (const ClaimUser& user : users_of(now_.state, claim_).known)
     pods += join({pods.empty() ? "" : ",", user.pod});
   if (pods.empty())
     note(false, "WaitForFirstConsumer", "waiting for first consumer to be created before binding");

@@ -20,26 +20,30 @@ constexpr std::string_view kShutDown = "\"deletionGracePeriodSeconds\":0";
 
 }  // namespace
 
-std::vector<ClaimUser> users_of(const api::State& state, const Parsed& claim) {
+ClaimUsers users_of(const api::State& state, const Parsed& claim) {
   const std::string_view name = claim.ref->name();
   std::vector<ClaimUser> users;
-  api::for_each(state, api::kPod, claim.ref->ns(), [&](const api::ObjectRef& pod) {
-    // The claim of an ephemeral volume is named nowhere in the pod.
-    if (!contains(pod->text(), name) && !contains(pod->text(), kClaimTemplate)) return;
-    const std::vector<std::string> claims = api::claims_of(parse(pod).node);
-    if (std::ranges::find(claims, name) == claims.end()) return;
-    // The kubelet starts no Pod that uses a claim being deleted, so only one with a node counts.
-    // One that is shut down may itself wait for the claims that it owns.
-    const bool waits = contains(pod->text(), kShutDown) && is_controlled_by(claim.node, pod->uid());
-    users.push_back({std::string(pod->name()), !api::node_of(*pod).empty() && !waits});
-  });
-  return users;
+  const bool is_complete =
+      api::for_each(state, api::kPod, claim.ref->ns(), [&](const api::ObjectRef& pod) {
+        // The claim of an ephemeral volume is named nowhere in the pod.
+        if (!contains(pod->text(), name) && !contains(pod->text(), kClaimTemplate)) return;
+        const std::vector<std::string> claims = api::claims_of(parse(pod).node);
+        if (std::ranges::find(claims, name) == claims.end()) return;
+        // The kubelet starts no Pod that uses a claim being deleted, so only one with a node
+        // counts. One that is shut down may itself wait for the claims that it owns.
+        const bool waits =
+            contains(pod->text(), kShutDown) && is_controlled_by(claim.node, pod->uid());
+        users.push_back({std::string(pod->name()), !api::node_of(*pod).empty() && !waits});
+      });
+  return {std::move(users), is_complete};
 }
 
 namespace {
 
-bool is_used(const Now& now, const Parsed& claim) {
-  return std::ranges::any_of(users_of(now.state, claim), &ClaimUser::protects);
+bool may_be_used(const Now& now, const Parsed& claim, api::Plan& plan) {
+  const ClaimUsers users = users_of(now.state, claim);
+  if (!users.is_complete) plan.again_after = kRetryUnreadable;
+  return !users.is_complete || std::ranges::any_of(users.known, &ClaimUser::protects);
 }
 
 Result<api::Plan> plan_protection(const Now& now, const api::Key& key) {
@@ -55,8 +59,8 @@ Result<api::Plan> plan_protection(const Now& now, const api::Key& key) {
   if (!has) {
     object.node["metadata"].array("finalizers").append(finalizer);
   } else {
-    const bool used =
-        is_claim ? is_used(now, object) : object.node["status"]["phase"].string() == "Bound";
+    const bool used = is_claim ? may_be_used(now, object, plan)
+                               : object.node["status"]["phase"].string() == "Bound";
     if (used) return plan;
     remove_finalizer(object.node, finalizer);
   }

@@ -24,6 +24,10 @@ struct ClaimUser {
   std::string pod;
   bool protects = false;  // It keeps the claim from being deleted.
 };
-std::vector<ClaimUser> users_of(const api::State& state, const Parsed& claim);
+struct ClaimUsers {
+  std::vector<ClaimUser> known;
+  bool is_complete = true;  // False: a Pod of the namespace cannot be read.
+};
+ClaimUsers users_of(const api::State& state, const Parsed& claim);
 
 }  // namespace coracle::controllers

@@ -42,11 +42,17 @@ api::ObjectRef Cluster::get(const api::Kind& kind,
   return found->second;
 }
 
+bool Cluster::show(const api::ObjectRef& object, api::Visitor& visitor) const {
+  if (!unreadable.contains(std::string(object->name()))) return visitor.visit(object);
+  visitor.on_unreadable();
+  return true;
+}
+
 void Cluster::list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const {
   for (const auto& [place, object] : objects_) {
     if (std::get<0>(place) != kind.plural || (!ns.empty() && std::get<1>(place) != ns)) continue;
     if (&kind == &api::kPod) ++pods_read;
-    if (!visitor.visit(object)) return;
+    if (!show(object, visitor)) return;
   }
 }
 
@@ -57,7 +63,7 @@ void Cluster::list_owned_by(std::string_view uid, api::Visitor& visitor) const {
     for (const json::Node reference : object->parse(tree)["metadata"]["ownerReferences"]) {
       if (reference["uid"].string() != uid) continue;
       if (&object->kind() == &api::kPod) ++pods_read;
-      if (!visitor.visit(object)) return;
+      if (!show(object, visitor)) return;
       break;
     }
   }

@@ -37,6 +37,7 @@ class Cluster final : public api::State {
   std::vector<api::Change> take_changes() { return std::exchange(changes_, {}); }
 
   Wall now;
+  std::set<std::string> unreadable;  // names of objects that lists leave out, as with a damaged row
   mutable size_t pods_read = 0;
   // Creates of this kind are refused with this error.
   const api::Kind* refused_kind = nullptr;
@@ -46,6 +47,7 @@ class Cluster final : public api::State {
 
  private:
   using Place = std::tuple<std::string_view, std::string, std::string>;  // plural, ns, name
+  bool show(const api::ObjectRef& object, api::Visitor& visitor) const;
   Result<api::ObjectRef> create(const api::Call& call);
   Result<api::ObjectRef> change(const api::Call& call, const api::ObjectRef& stored);
   Result<api::ObjectRef> end(const api::Call& call, const api::ObjectRef& stored);
