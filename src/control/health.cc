@@ -16,6 +16,7 @@ std::string read_boot_id(port::Disk& disk) {
 Result<> check_member_health(store::Store& store) {
   const store::Standing standing = store.membership().standing();
   if (standing.removed) return fail(Code::kUnavailable, "this server was removed from the cluster");
+  if (standing.damaged) return fail(Code::kUnavailable, "this server's store is damaged");
   if (standing.failed || standing.stalled)
     return fail(Code::kUnavailable, "this server cannot write to its store");
   if (store.figures().read_only) return fail(Code::kUnavailable, std::string(kStoreDiskIsFull));
@@ -23,6 +24,8 @@ Result<> check_member_health(store::Store& store) {
     return fail(Code::kUnavailable, "this server has no quorum");
   if (!store.may_serve_cached())
     return fail(Code::kUnavailable, "this server has not caught up with the leader");
+  if (const std::string key = store.figures().unreadable_key; !key.empty())
+    return fail(Code::kUnavailable, "this server's database has a damaged copy of " + key);
   return {};
 }
 

@@ -10,10 +10,12 @@ constexpr Duration kStallAfter = seconds(6);
 
 }  // namespace
 
-LocalStorage::LocalStorage(StoreParts& parts, FlushListener& listener)
+LocalStorage::LocalStorage(StoreParts& parts,
+                           FlushListener& listener,
+                           DamageListener& damage_listener)
     : parts_(parts),
       reserve_(parts.disk, parts.options.directory + kReserveFile),
-      state_(parts.clock, *parts.reader, parts.vault),
+      state_(parts.clock, *parts.reader, parts.vault, damage_listener),
       flusher_({parts.writer, state_.memtable(), *parts.log, parts.clock, parts.database_queue,
                 pins_, reserve_, parts.disk, parts.options},
                listener) {}

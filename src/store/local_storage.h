@@ -15,7 +15,7 @@ namespace coracle::store {
 
 class LocalStorage {
  public:
-  LocalStorage(StoreParts& parts, FlushListener& listener);
+  LocalStorage(StoreParts& parts, FlushListener& listener, DamageListener& damage_listener);
 
   bool waits_for_disk() const;
   bool stalled() const;

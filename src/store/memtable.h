@@ -16,8 +16,8 @@
 namespace coracle::store {
 
 struct Stored {
-  api::ObjectRef object;  // null: deleted
-  uint64_t create_rev = 0;
+  api::ObjectRef object;    // null: deleted
+  uint64_t create_rev = 0;  // also of a deleted object, if it was readable
   uint64_t revisions = 0;
 };
 

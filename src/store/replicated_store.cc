@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/tooth.h"
 #include "store/backup/backup.h"
+#include "store/disk/rebuild.h"
 #include "store/unavailable.h"
 
 namespace coracle::store {
@@ -37,7 +38,7 @@ ReplicatedStore::ReplicatedStore(StoreParts parts)
     : parts_(std::move(parts)),
       status_(parts_, *this),
       raft_(parts_, status_),
-      storage_(parts_, *this),
+      storage_(parts_, *this, *this),
       proposer_(
           {parts_.clock, storage_.state(), storage_.flusher(), *parts_.log, storage_.appender()},
           {parts_.identity.member, first_number(parts_.options.entropy)}),
@@ -77,6 +78,7 @@ Result<> ReplicatedStore::start(const Applied& applied) {
 
   TRY(apply_committed());
   if (raft_.sole_voter()) TRY(lead_alone());
+  if (database_damage_) return *database_damage_;
   storage_.flusher().consider();
   LOG(kInfo, "store: opened", kv("member", parts_.identity.member),
       kv("applied", raft_.applied().index), kv("replayed", found - applied.last.index));
@@ -94,6 +96,7 @@ Result<> ReplicatedStore::apply_committed() {
   while (raft_.applied().index < raft_.machine().log().committed()) {
     const raft::Index before = raft_.applied().index;
     pump();
+    stop_if_damaged();
     parts_.database_queue.drain();
     if (!status_.damage().empty()) return fail(Code::kCorrupt, status_.damage());
     if (status_.has_failed()) return fail(Code::kIo, "the disk failed");
@@ -112,6 +115,7 @@ Result<> ReplicatedStore::lead_alone() {
   raft_.give({.kind = raft::Input::Kind::kCampaign});
   for (;;) {
     pump();
+    stop_if_damaged();
     if (!status_.damage().empty()) return fail(Code::kCorrupt, status_.damage());
     if (status_.has_failed()) return fail(Code::kIo, "the disk failed");
     const bool all = raft_.applied().index == raft_.machine().log().last_index();
@@ -140,6 +144,7 @@ Result<raft::EntryId> ReplicatedStore::apply_unconfirmed(std::span<const raft::E
     parts_.database_queue.drain();
   }
   parts_.database_queue.drain();
+  stop_if_damaged();
   if (!status_.damage().empty()) return fail(Code::kCorrupt, status_.damage());
   storage_.flusher().flush_all();
   parts_.database_queue.drain();
@@ -151,6 +156,7 @@ Result<raft::EntryId> ReplicatedStore::apply_unconfirmed(std::span<const raft::E
 }
 
 Result<> ReplicatedStore::close() {
+  stop_if_damaged();
   status_.set_closing();
   if (applier_.is_paused()) applier_.apply_waiting();
   const auto finished = [this] {
@@ -199,6 +205,8 @@ Store::Figures ReplicatedStore::figures() const {
   figures.database_bytes = storage_.flusher().bytes_used();
   figures.database_capacity = storage_.flusher().capacity();
   figures.damaged_rows = storage_.state().damaged_rows();
+  figures.unreadable_key = storage_.state().unreadable_key();
+  figures.rebuilt = parts_.was_rebuilt;
   figures.damaged_log = raft_.log().damaged();
   figures.read_only = status_.has_failed() || storage_.flusher().full();
   return figures;
@@ -207,8 +215,9 @@ Store::Figures ReplicatedStore::figures() const {
 Result<std::unique_ptr<SnapshotSource>> ReplicatedStore::backup() {
   if (snapshots_.is_installing())
     return fail(Code::kUnavailable, "the state is being replaced: try again");
-  auto rows = TRY(RowStream::open(parts_.path, parts_.disk.sqlite_vfs(),
-                                  storage_.state().memtable(), storage_.pins()));
+  auto rows =
+      TRY(RowStream::open(parts_.path, parts_.disk.sqlite_vfs(), storage_.state().memtable(),
+                          storage_.state().key_digest(), storage_.pins()));
   std::vector<raft::Entry> entries = TRY(raft_.unapplied_entries());
   return make_backup({parts_.clock.wall(), parts_.identity.cluster, raft_.applied(),
                       raft_.roster().encode(), std::move(entries)},
@@ -238,6 +247,9 @@ void ReplicatedStore::on_turn_end() {
   if (!status_.has_failed()) {
     requests_.release_reads();
     inbox_.take_early();
+  }
+  stop_if_damaged();
+  if (!status_.has_failed()) {
     requests_.propose_batch();
     requests_.ask_reads();
     pump();
@@ -251,6 +263,33 @@ void ReplicatedStore::on_turn_end() {
   if (applier_.is_paused() || proposer_.has_refusals() || desk_.has_answers() ||
       storage_.state().has_fresh())
     status_.schedule_turn();
+}
+
+// The caller is in the middle of a read, so the rest waits for the end of the turn.
+void ReplicatedStore::on_database_damaged(const Error& finding) {
+  if (database_damage_) return;
+  database_damage_ = finding;
+  storage_.flusher().stop();
+  status_.schedule_turn();
+}
+
+// This comes before the proposals of the turn, which may rest on the read that has failed.
+void ReplicatedStore::stop_if_damaged() {
+  if (!database_damage_ || status_.has_failed()) return;
+  const auto mark = [&disk = parts_.disk, directory = parts_.options.directory,
+                     finding = database_damage_->message] {
+    return request_repair(directory, finding, disk);
+  };
+  // Without the marker, the store finds the damage again.
+  parts_.database_queue.submit(
+      port::make_job(port::IfCancelled::kRun, mark, [](const Result<>&) {}));
+  status_.fail_as_damaged(database_damage_->message);
+}
+
+void ReplicatedStore::on_state_failed(Error error) {
+  if (!has_reason(error, kDatabaseDamaged)) return status_.fail_for_good(error);
+  on_database_damaged(error);
+  if (!status_.is_destroyed()) stop_if_damaged();
 }
 
 void ReplicatedStore::pump() {
@@ -303,6 +342,7 @@ void ReplicatedStore::on_time_passed(Mono now) {
   storage_.note_progress(applier_.has_backlog());
   requests_.expire_requests(now);
   notices_.report_full_disk();
+  notices_.check_database();
 }
 
 void ReplicatedStore::on_leader_tick() {

@@ -35,13 +35,17 @@ class ReplicatedStore final : public Store,
                               StoreStatus::Listener,
                               Ticker::Listener,
                               AppendListener,
-                              FlushListener {
+                              FlushListener,
+                              DamageListener {
  public:
   explicit ReplicatedStore(StoreParts parts);
   ~ReplicatedStore() override;
 
   void keep_reserve() { storage_.keep_reserve(); }  // before anybody is served
   Result<> start(const Applied& applied);  // reads the log; a single voter leads when it returns
+
+  // What a read or a write has found wrong with the pages or the index of the database.
+  const std::optional<Error>& database_damage() const { return database_damage_; }
 
   // For recovery (reset.cc): the durable entries after the applied one, and applying
   // them without a quorum. The store is of no further use after that.
@@ -111,6 +115,7 @@ class ReplicatedStore final : public Store,
   Replica replica() { return {parts_, status_, raft_, storage_, proposer_, desk_}; }
   Result<> apply_committed();
   Result<> lead_alone();
+  void stop_if_damaged();
   void pump();
   void handle(raft::Effects effects);
   void handle_soft(const raft::SoftState& soft);
@@ -131,7 +136,8 @@ class ReplicatedStore final : public Store,
     return raft_.sole_voter() ? 0 : raft_.applied().index;
   }
   void on_flushed() override;
-  void on_state_failed(Error error) override { status_.fail_for_good(error); }
+  void on_state_failed(Error error) override;
+  void on_database_damaged(const Error& finding) override;
   Applied applied_now() override;
 
   StoreParts parts_;
@@ -154,6 +160,7 @@ class ReplicatedStore final : public Store,
 
   // The end of the log that was found at the start: an earlier process may have applied all of it.
   raft::Index recovered_end_ = 0;
+  std::optional<Error> database_damage_;
   bool pumping_ = false;
 };
 

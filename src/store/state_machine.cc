@@ -24,11 +24,15 @@ constexpr size_t kDamagedMax = 64;  // keys remembered until the leader is told
 
 }  // namespace
 
-StateMachine::StateMachine(port::Clock& clock, Reader& reader, const Vault& vault)
+StateMachine::StateMachine(port::Clock& clock,
+                           Reader& reader,
+                           const Vault& vault,
+                           DamageListener& listener)
     : clock_(clock),
       reader_(reader),
       vault_(vault),
-      view_(memtable_, reader, &vault),
+      listener_(listener),
+      view_(memtable_, reader, &vault, {&digests_, this}),
       ring_(Ring::Bounds{}) {}
 
 Result<> StateMachine::start(uint64_t version) {
@@ -39,7 +43,9 @@ Result<> StateMachine::start(uint64_t version) {
   recent_.clear();
   looked_up_.clear();
   fresh_.clear();
+  unreadable_.clear();
   ring_.start(version);
+  TRY(digests_.load(slices_));
   return index_owners();
 }
 
@@ -87,6 +93,11 @@ Result<api::Change> StateMachine::apply(const Mutation& mutation,
                 "the object has been modified; please apply your changes to the latest version");
   }
   api::Change made = TRY(change(mutation, stored, std::move(object)));
+  const bool existed =
+      found ? stored.has_value() : found.error().code == Code::kCorrupt || mutation.expected != 0;
+  const bool exists = mutation.operation == Operation::kPut;
+  if (exists && !existed) digests_.on_created(mutation.key);
+  if (existed && !exists) digests_.on_deleted(mutation.key);
   commit(mutation, made, stored);
   if (!found) ring_.start(index);
   return made;
@@ -126,8 +137,11 @@ void StateMachine::commit(const Mutation& mutation,
                           const std::optional<Stored>& before) {
   const std::string key(mutation.key);
   recent_.forget(key);
+  unreadable_.erase(key);
+  std::erase(unindexed_dependents_, key);
   MemoryRow row;
   row.mod_rev = change.version;
+  if (before) row.stored.create_rev = before->create_rev;
   if (change.type != api::ChangeType::kDeleted) {
     row.stored.object = change.after;
     row.stored.create_rev = before ? before->create_rev : change.version;
@@ -186,7 +200,7 @@ Result<> StateMachine::index_owners() {
       std::string text(row.value);
       if (!row.intact || name.kind == nullptr || !vault.open(row.key, text)) {
         LOG(kError, "store: damaged row", kv("key", row.key));
-        damaged++;
+        if (damaged.size() < kDamagedMax) damaged.emplace_back(row.key);
         return true;
       }
       auto object = api::make_object(*name.kind, std::move(text), row.mod_rev);
@@ -196,41 +210,45 @@ Result<> StateMachine::index_owners() {
     Owners& owners;
     const Vault& vault;
     ReadSlices& slices;
-    uint64_t damaged = 0;
+    std::vector<std::string> damaged;
   };
   Index index(owners_, vault_, slices_);
   TRY(reader_.scan_owned(index));
-  damaged_rows_ += index.damaged;
+  for (const std::string& key : index.damaged)
+    note_damaged(key);
+  unindexed_dependents_ = std::move(index.damaged);
   return {};
 }
 
-void StateMachine::scrub(size_t rows) {
-  struct Look : RowSink {
-    bool on_row(const RowFields& row) override {
-      reached = row.key;
-      if (!row.intact) damaged.emplace_back(row.key);
-      return --left > 0;
+void StateMachine::scrub(size_t chunks) {
+  const View as_stored(memtable_, reader_, nullptr, {&digests_, this});
+  reader_.release_memory();
+  do {
+    const Result<Chunk> chunk = as_stored.chunk(scrubbed_, "\xff", View::Packed::kKeep);
+    if (!chunk) {
+      LOG(kError, "store: cannot read rows", kv("error", chunk.error().message));
+      scrubbed_.clear();
+      break;
     }
-    size_t left = 0;
-    std::string reached;
-    std::vector<std::string> damaged;
-  };
-  Look look;
-  look.left = rows;
-  const Result<> read = reader_.scan(scrubbed_, "\xff", look);
-  if (!read) LOG(kError, "store: cannot read rows", kv("error", read.error().message));
-  scrubbed_ = look.left > 0 ? std::string() : std::move(look.reached);  // and from the start again
-  std::erase_if(look.damaged, [this](const std::string& key) { return memtable_.find(key); });
-  for (const std::string& key : look.damaged) {
-    LOG(kError, "store: damaged row", kv("key", key));
-    note_damaged(key);
-  }
+    scrubbed_ = chunk->last ? std::string() : chunk->reached;
+    for (const ViewRow& row : chunk->rows) {
+      if (row.intact) continue;
+      if (!unreadable_.contains(row.key)) LOG(kError, "store: damaged row", kv("key", row.key));
+      note_damaged(row.key);
+    }
+  } while (--chunks > 0 && !scrubbed_.empty());
 }
 
 void StateMachine::note_damaged(const std::string& key) const {
   damaged_rows_++;
+  if (unreadable_.size() < kDamagedMax) unreadable_.insert(key);
   const bool known = std::ranges::find(damaged_, key) != damaged_.end();
   if (!known && damaged_.size() < kDamagedMax) damaged_.push_back(key);
+}
+
+void StateMachine::on_database_damaged(const Error& finding) {
+  damaged_rows_++;
+  listener_.on_database_damaged(finding);
 }
 
 Result<api::ObjectRef> StateMachine::find(const api::Kind& kind,
@@ -249,6 +267,7 @@ Result<api::ObjectRef> StateMachine::find(const api::Kind& kind,
     LOG(kError, "store: read failed", kv("error", stored.error().message));
     return std::move(stored).error();
   }
+  unreadable_.erase(key);
   if (!*stored) {
     recent_.keep_absent(key);
     return api::ObjectRef();
@@ -286,6 +305,7 @@ void StateMachine::list(const api::Kind& kind, std::string_view ns, api::Visitor
       if (few.size() <= kFewMax) few.push_back(object);
       return visitor_.visit(object);
     }
+    void on_unreadable() override { visitor_.on_unreadable(); }
     Recent::Objects few;
     api::Visitor& visitor_;
   };
@@ -311,6 +331,7 @@ bool StateMachine::visit_range(const api::Kind& kind,
     Result<Chunk> chunk = view_.chunk(after, end);
     if (!chunk) {
       LOG(kError, "store: list failed", kv("error", chunk.error().message));
+      visitor.on_unreadable();
       return false;
     }
     last = chunk->last;
@@ -322,6 +343,7 @@ bool StateMachine::visit_range(const api::Kind& kind,
         if (!visitor.visit(*object)) return false;
       } else {
         whole = false;
+        visitor.on_unreadable();
         note_damaged(row.key);
         LOG(kError, "store: unreadable row omitted from a list",
             kv("error", object.error().message));
@@ -332,9 +354,12 @@ bool StateMachine::visit_range(const api::Kind& kind,
 }
 
 void StateMachine::list_owned_by(std::string_view uid, api::Visitor& visitor) const {
+  if (!unindexed_dependents_.empty()) visitor.on_unreadable();
   for (const std::string& key : owners_.keys_of(uid)) {
     slices_.count_read();
     const Result<std::optional<Stored>> stored = view_.find(key);
+    if (!stored && stored.error().code == Code::kCorrupt) note_damaged(key);
+    if (!stored) visitor.on_unreadable();
     if (!stored || !*stored) continue;
     // One of its owners has this hash: where the text knows the uid, too, it need not be parsed.
     const bool owned = contains((*stored)->object->text(), uid);

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,9 +26,10 @@
 
 namespace coracle::store {
 
-class StateMachine {
+class StateMachine final : DamageListener {
  public:
-  StateMachine(port::Clock& clock, Reader& reader, const Vault& vault);
+  // `listener` hears of damage to the database as a whole.
+  StateMachine(port::Clock& clock, Reader& reader, const Vault& vault, DamageListener& listener);
 
   // What the database holds is the state after `version`; watchers cannot go further back.
   Result<> start(uint64_t version);
@@ -54,7 +56,11 @@ class StateMachine {
   const View& view() const { return view_; }
   const Vault& vault() const { return vault_; }
   uint64_t damaged_rows() const { return damaged_rows_; }
-  void scrub(size_t rows);  // looks at the next ones of the database, round and round
+  // A key whose row was found damaged and has not been written since; empty if there is none.
+  std::string unreadable_key() const { return unreadable_.empty() ? "" : *unreadable_.begin(); }
+  KeyDigest key_digest() const { return digests_.total(); }
+  // Checks the next chunks of rows and their part of the index, and starts over after the last.
+  void scrub(size_t chunks);
   void trim_history() { ring_.trim(clock_.now()); }
   // Keys of damaged rows that were met since the last call; not all, if they are many.
   std::vector<std::string> take_damaged() { return std::exchange(damaged_, {}); }
@@ -89,6 +95,7 @@ class StateMachine {
                    const std::string& end,
                    api::Visitor& visitor) const;
   void note_damaged(const std::string& key) const;
+  void on_database_damaged(const Error& finding) override;
   Result<std::optional<Stored>> before(const Mutation& mutation);
   Result<api::Change> change(const Mutation& mutation,
                              const std::optional<Stored>& stored,
@@ -103,7 +110,9 @@ class StateMachine {
   port::Clock& clock_;
   Reader& reader_;
   const Vault& vault_;
+  DamageListener& listener_;
   Memtable memtable_;
+  KeyDigests digests_{reader_, memtable_};
   View view_;
   Ring ring_;
   Owners owners_;
@@ -118,7 +127,9 @@ class StateMachine {
   std::vector<api::Change> fresh_;  // applied in this turn
   mutable uint64_t damaged_rows_ = 0;
   mutable std::vector<std::string> damaged_;
-  std::string scrubbed_;  // up to this key
+  mutable std::set<std::string, std::less<>> unreadable_;  // not all, if they are many
+  std::vector<std::string> unindexed_dependents_;  // damaged rows whose owners are not known
+  std::string scrubbed_;                           // up to this key
 };
 
 }  // namespace coracle::store

@@ -26,6 +26,7 @@ struct StoreParts {
   port::Disk& disk;
   port::JobQueue& log_queue;
   port::JobQueue& database_queue;
+  bool was_rebuilt = false;  // before it was opened
 };
 
 }  // namespace coracle::store

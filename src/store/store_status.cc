@@ -19,7 +19,10 @@ void StoreStatus::fail_for_good(const Error& error) {
   if (failed_) return;
   failed_ = true;
   if (gone_) return;
-  LOG(kError, "store: disk failed, read-only until restart", kv("error", error.message));
+  log_line(Level::kError,
+           damage_.empty() ? "store: disk failed, read-only until restart"
+                           : "store: damaged, read-only until it is repaired",
+           {kv("error", error.message)});
   listener_.on_failed();
   schedule_turn();
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "store/disk/pack.h"
@@ -67,13 +68,36 @@ std::string prefix_end(const std::string& prefix) {
   return end;
 }
 
+// kCorrupt would say that one row is damaged, which a write may replace.
+Error View::reported(Error error) const {
+  if (guard_.listener == nullptr || !has_reason(error, kDatabaseDamaged)) return error;
+  guard_.listener->on_database_damaged(error);
+  return fail(Code::kUnavailable, std::move(error.message));
+}
+
+// A checksum also fails if the row is intact and the index leads to another one.
+Result<> View::check_index_entry(std::string_view key) const {
+  if (guard_.digests == nullptr || !TRY(reader_.is_misindexed(key))) return {};
+  return database_damaged(join({"its index and its table disagree about ", key}));
+}
+
 Result<std::optional<Stored>> View::find(std::string_view key) const {
+  Result<std::optional<Stored>> found = find_row(key);
+  if (!found) return reported(std::move(found).error());
+  return found;
+}
+
+Result<std::optional<Stored>> View::find_row(std::string_view key) const {
   if (const MemoryRow* row = memtable_.find(key)) {
     if (!row->stored.object) return std::optional<Stored>();
     return std::optional<Stored>(row->stored);
   }
   OneRow row;
-  if (!TRY(reader_.get(key, row))) return std::optional<Stored>();
+  if (!TRY(reader_.get(key, row))) {
+    if (guard_.digests != nullptr) TRY(guard_.digests->confirm_absent(key));
+    return std::optional<Stored>();
+  }
+  if (!row.intact) TRY(check_index_entry(key));
   const api::StoredName name = api::parse_storage_key(key);
   if (!row.intact || name.kind == nullptr) return corrupt(key);
   if (vault_ != nullptr) TRY(vault_->open(key, row.text));
@@ -82,16 +106,39 @@ Result<std::optional<Stored>> View::find(std::string_view key) const {
   return std::optional<Stored>(Stored{std::move(*object), row.create_rev, row.revisions});
 }
 
-// Rows of SQLite up to some key, then the memtable's rows over them, up to the same key or, if they
-// are many, less far.
 Result<Chunk> View::chunk(const std::string& after,
                           const std::string& end,
                           Packed packed,
                           std::vector<ViewRow> spare) const {
+  Result<Chunk> chunk = read_chunk(after, end, packed, std::move(spare));
+  Result<> confirmed = chunk ? confirm(*chunk, after, end) : chunk.error();
+  if (!confirmed) return reported(std::move(confirmed).error());
+  return chunk;
+}
+
+Result<> View::confirm(const Chunk& chunk, const std::string& after, const std::string& end) const {
+  if (guard_.digests == nullptr) return {};
+  KeyDigest found;
+  for (const ViewRow& row : chunk.rows) {
+    found.add(row.key);
+    if (!row.intact) TRY(check_index_entry(row.key));
+  }
+  return guard_.digests->confirm(after, chunk.last ? end : chunk.reached + '\0', found);
+}
+
+// Rows of SQLite up to some key, then the memtable's rows over them, up to the same key or, if they
+// are many, less far.
+Result<Chunk> View::read_chunk(const std::string& after,
+                               const std::string& end,
+                               Packed packed,
+                               std::vector<ViewRow> spare) const {
   SomeRows stored;
   stored.rows.reserve(spare.size());
   stored.spare = std::move(spare);
   TRY(reader_.scan(after, end, stored));
+  // A list that went on from such a key would never end.
+  if (stored.full && stored.rows.back().key <= after)
+    return database_damaged("the keys of its index are out of order");
   for (ViewRow& row : stored.rows) {
     if (packed == Packed::kKeep && is_packed(row.text)) continue;
     if (vault_ != nullptr && row.intact && memtable_.find(row.key) == nullptr)

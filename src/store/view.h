@@ -11,6 +11,7 @@
 #include "api/client.h"
 #include "store/disk/database.h"
 #include "store/disk/vault.h"
+#include "store/key_digests.h"
 #include "store/memtable.h"
 
 namespace coracle::store {
@@ -38,13 +39,30 @@ struct Chunk {
   bool last = false;    // nothing follows
 };
 
+// Hears that the pages or the index of the database are damaged. It is called from inside a read.
+class DamageListener {
+ public:
+  virtual void on_database_damaged(const Error& finding) = 0;
+
+ protected:
+  ~DamageListener() = default;
+};
+
 class View {
  public:
+  // With a guard, a read never omits a key. If the database is damaged, the listener is called and
+  // the read fails with kUnavailable.
+  struct Guard {
+    KeyDigests* digests;
+    DamageListener* listener;
+  };
+
   // Without a vault rows are shown as they are stored, and objects of Secrets cannot be made.
-  View(const Memtable& memtable, const Reader& reader, const Vault* vault)
+  View(const Memtable& memtable, const Reader& reader, const Vault* vault, Guard guard = {})
       : memtable_(memtable),
         reader_(reader),
-        vault_(vault) {}
+        vault_(vault),
+        guard_(guard) {}
 
   // Nothing: no such object. kCorrupt: its checksum or form is wrong.
   Result<std::optional<Stored>> find(std::string_view key) const;
@@ -57,9 +75,19 @@ class View {
   Result<uint64_t> count(const std::string& after, const std::string& end) const;
 
  private:
+  Result<std::optional<Stored>> find_row(std::string_view key) const;
+  Result<Chunk> read_chunk(const std::string& after,
+                           const std::string& end,
+                           Packed packed,
+                           std::vector<ViewRow> spare) const;
+  Result<> confirm(const Chunk& chunk, const std::string& after, const std::string& end) const;
+  Result<> check_index_entry(std::string_view key) const;
+  Error reported(Error error) const;
+
   const Memtable& memtable_;
   const Reader& reader_;
   const Vault* vault_;
+  Guard guard_;
 };
 
 }  // namespace coracle::store

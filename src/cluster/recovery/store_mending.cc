@@ -19,6 +19,16 @@ constexpr Duration kLookAgain = minutes(10);
 constexpr size_t kDamagedMax = 256;
 constexpr std::string_view kCondition = "StoreDamaged";
 
+// On the only server.
+std::string_view remedy_for(const std::string& key) {
+  const api::Kind* kind = api::parse_storage_key(key).kind;
+  if (kind == &api::kPersistentVolumeClaim)
+    return "`coracle restore` a backup, or set the reclaim policy of the claim's volume to Retain "
+           "and then delete and recreate the claim";
+  return "`coracle restore` a backup, or delete and recreate the object, which also deletes what "
+         "it owns";
+}
+
 }  // namespace
 
 StoreMending::StoreMending(Parts parts)
@@ -34,11 +44,13 @@ StoreMending::StoreMending(Parts parts)
   secrets_key_digest_ = newest_secrets_key_digest(parts_.machine.disk(), data_dir());
   write_member_file();
   replaced_ = store::is_aside(parts_.directory, parts_.machine.disk());
+  rebuilt_ = parts_.store.figures().rebuilt;
   const api::ObjectRef node = parts_.store.get(api::kNode, {}, parts_.node_name);
   json::Tree tree;
   const bool told = node && api::is_condition_true(node->parse(tree)["status"], kCondition);
-  if (replaced_ || told)
-    timer_->arm(parts_.machine.clock().now() + (replaced_ ? kTellAfter : kLookAgain));
+  const bool has_news = replaced_ || rebuilt_;
+  if (has_news || told)
+    timer_->arm(parts_.machine.clock().now() + (has_news ? kTellAfter : kLookAgain));
 }
 
 StoreMending::~StoreMending() {
@@ -62,9 +74,7 @@ void StoreMending::on_standing() {
   }
   if (standing.failed && !standing.damaged) return;  // daemon/server/store_failure_watch.h
   if (!standing.damaged) return write_member_file();
-  report_unusable(
-      fail(Code::kCorrupt,
-           "the store is damaged; restart this server to rebuild it from the other servers"));
+  report_unusable(fail(Code::kCorrupt, "the store is damaged; restart this server to repair it"));
 }
 
 void StoreMending::report_unusable(Error error) {
@@ -96,15 +106,13 @@ void StoreMending::on_row_damaged(const std::string& key) {
   const api::ObjectRef node = parts_.store.get(api::kNode, {}, parts_.node_name);
   if (!node || damaged_.size() >= kDamagedMax || !damaged_.insert(key).second) return;
   const bool alone = parts_.store.membership().members().size() == 1;
+  const std::string_view remedy =
+      alone ? remedy_for(key) : "it will be restored from the other servers";
   if (alone)
-    LOG(kError,
-        "cluster: an object is damaged; delete it and create it again, or `coracle restore` a "
-        "backup",
-        kv("path", parts_.directory + "/state.db"), kv("key", key));
+    LOG(kError, "cluster: an object is damaged", kv("path", parts_.directory + "/state.db"),
+        kv("key", key), kv("remedy", remedy));
   tell(*node, kCondition,
-       join({"This server's database has a damaged copy of ", key,
-             alone ? ": delete and recreate the object, or `coracle restore` a backup"
-                   : "; it will be restored from the other servers"}));
+       join({"This server's database has a damaged copy of ", key, ": ", remedy}));
 }
 
 void StoreMending::on_alarm(port::Timer&) {
@@ -113,10 +121,21 @@ void StoreMending::on_alarm(port::Timer&) {
     if (replaced_) timer_->arm(parts_.machine.clock().now() + kTellAfter);
     return;
   }
+  if (rebuilt_) return report_rebuild();
   std::erase_if(damaged_, [this](const std::string& key) { return can_read(key); });
   if (damaged_.empty())
     return set_condition("False", "StoreIntact", "All objects are readable again");
   timer_->arm(parts_.machine.clock().now() + kLookAgain);
+}
+
+void StoreMending::report_rebuild() {
+  const api::ObjectRef node = parts_.store.get(api::kNode, {}, parts_.node_name);
+  if (!node || parts_.store.membership().standing().leader == raft::kNobody)
+    return timer_->arm(parts_.machine.clock().now() + kTellAfter);
+  rebuilt_ = false;
+  if (!damaged_.empty()) return timer_->arm(parts_.machine.clock().now() + kLookAgain);
+  tell(*node, "StoreRebuilt",
+       "The database of this server was damaged, and was rebuilt from its rows; check the disk");
 }
 
 bool StoreMending::can_read(const std::string& key) const {

@@ -40,6 +40,7 @@ class StoreMending final : store::StandingListener, api::Caller, port::Alarm {
   void on_answer(uint64_t, Result<api::ObjectRef>) override {}
   void on_alarm(port::Timer&) override;
   bool tell_replaced();  // false: the cluster does not know this server well enough yet
+  void report_rebuild();
   void tell(const api::Object& node, std::string_view reason, const std::string& what);
   void set_condition(std::string_view status, std::string_view reason, std::string_view message);
   bool can_read(const std::string& key) const;
@@ -51,6 +52,7 @@ class StoreMending final : store::StandingListener, api::Caller, port::Alarm {
   std::string secrets_key_digest_;
   std::string member_text_;             // what member.json holds
   bool replaced_ = false;               // and nobody was told
+  bool rebuilt_ = false;                // likewise
   std::set<std::string> damaged_;       // storage keys
   std::unique_ptr<port::Timer> timer_;  // armed while there is something to tell
   api::EventRecorder recorder_;

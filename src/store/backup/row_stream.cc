@@ -58,11 +58,14 @@ RowStream::~RowStream() {
 Result<std::unique_ptr<RowStream>> RowStream::open(const std::string& path,
                                                    const char* vfs,
                                                    const Memtable& memtable,
+                                                   const KeyDigest& keys,
                                                    std::shared_ptr<StreamPins> pins) {
   std::unique_ptr<Reader> reader = TRY(Reader::open(path, vfs));
   TRY(reader->begin());
   TRY(reader->contains("/"));  // the first read fixes what is seen
-  return std::unique_ptr<RowStream>(new RowStream(std::move(reader), memtable, std::move(pins)));
+  std::unique_ptr<RowStream> stream(new RowStream(std::move(reader), memtable, std::move(pins)));
+  stream->expected_keys_ = keys;
+  return stream;
 }
 
 Result<> RowStream::fill() {
@@ -75,11 +78,12 @@ Result<> RowStream::fill() {
     const std::string_view text = row.object ? row.object->text() : std::string_view(row.text);
     sum_ += put_row(pending_,
                     {row.key, text, row.create_rev, row.version, row.revisions, row.flags, true});
-    rows_++;
+    keys_.add(row.key);
   }
   after_ = chunk.reached;
   if (!chunk.last) return {};
-  put_row(pending_, {{}, {}, rows_, 0, 0, sum_, true});
+  if (keys_ != expected_keys_) return database_damaged("its index has lost or changed a key");
+  put_row(pending_, {{}, {}, keys_.count, 0, 0, sum_, true});
   ended_ = true;
   return {};
 }

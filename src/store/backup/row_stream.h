@@ -23,10 +23,12 @@ struct StreamPins {
 
 class RowStream final : public SnapshotSource {
  public:
-  // A consistent state: that of the file with the memtable's rows as of now.
+  // A consistent state: that of the file with the memtable's rows as of now. The stream fails
+  // before its end if its rows do not have these keys.
   static Result<std::unique_ptr<RowStream>> open(const std::string& path,
                                                  const char* vfs,
                                                  const Memtable& memtable,
+                                                 const KeyDigest& keys,
                                                  std::shared_ptr<StreamPins> pins);
   ~RowStream() override;
   Result<bool> next(std::string& chunk) override;
@@ -44,7 +46,8 @@ class RowStream final : public SnapshotSource {
   uint64_t generation_;
   std::string after_;
   std::string pending_;
-  uint64_t rows_ = 0;
+  KeyDigest expected_keys_;
+  KeyDigest keys_;
   uint32_t sum_ = 0;
   bool ended_ = false;
 };

@@ -7,6 +7,7 @@
 
 #include "base/blocking.h"
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/log.h"
 #include "store/disk/later_format.h"
 
@@ -57,8 +58,8 @@ Error sqlite_error(sqlite3* database, std::string_view what) {
   if (primary == SQLITE_FULL || code == SQLITE_IOERR_SHMSIZE)
     return fail(Code::kUnavailable, kNoRoom);
   const bool damaged = primary == SQLITE_CORRUPT || primary == SQLITE_NOTADB;
-  return fail(damaged ? Code::kCorrupt : Code::kIo,
-              join({what, ": ", text, " (", std::to_string(code), ")"}));
+  const std::string message = join({what, ": ", text, " (", std::to_string(code), ")"});
+  return damaged ? database_damaged(message) : fail(Code::kIo, message);
 }
 
 int keep_owner(int, unsigned, unsigned) {
@@ -168,6 +169,18 @@ uint32_t checksum(const RowFields& row) {
 }
 
 #define CORACLE_ROW_COLUMNS "key, create_rev, mod_rev, version, flags, crc, value"
+#define CORACLE_PUT_ROW                                                                       \
+  "INSERT INTO object(" CORACLE_ROW_COLUMNS                                                   \
+  ") VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7)"                                                      \
+  " ON CONFLICT(key) DO UPDATE SET create_rev=?2, mod_rev=?3, version=?4, flags=?5, crc=?6, " \
+  "value=?7"
+
+Result<> write_row(const SqliteStatement& statement, const RowFields& row) {
+  Use use(statement);
+  use.text(row.key).number(row.create_rev).number(row.mod_rev).number(row.revisions);
+  const uint32_t crc = row.intact ? checksum(row) : ~checksum(row);
+  return use.number(row.flags).number(crc).blob(row.value).finish("write a row");
+}
 
 RowFields row_of(const Use& use) {
   RowFields row;
@@ -188,7 +201,18 @@ Result<> feed(Use& use, RowSink& sink, std::string_view what) {
   return {};
 }
 
+Result<> feed_keys(Use& use, KeySink& sink) {
+  while (TRY(use.step("list keys")))
+    sink.on_key(use.bytes(0), static_cast<int64_t>(use.integer(1)));
+  return {};
+}
+
 }  // namespace
+
+Error database_damaged(std::string_view finding) {
+  return with_reason(fail(Code::kCorrupt, join({"the database is damaged: ", finding})),
+                     kDatabaseDamaged);
+}
 
 bool is_full(const Error& error) {
   return error.code == Code::kUnavailable;
@@ -226,11 +250,7 @@ Result<> Writer::prepare() {
   }
   TRY(compile(database_, "BEGIN IMMEDIATE", begin_));
   TRY(compile(database_, "COMMIT", commit_));
-  TRY(compile(database_,
-              "INSERT INTO object(" CORACLE_ROW_COLUMNS ") VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7)"
-              " ON CONFLICT(key) DO UPDATE SET create_rev=?2, mod_rev=?3, version=?4, flags=?5,"
-              " crc=?6, value=?7",
-              put_));
+  TRY(compile(database_, CORACLE_PUT_ROW, put_));
   TRY(compile(database_, "DELETE FROM object WHERE key = ?1", remove_));
   TRY(compile(database_, "INSERT OR REPLACE INTO meta(k, v) VALUES(?1, ?2)", set_meta_));
   TRY(compile(database_, "PRAGMA page_count", page_count_));
@@ -275,13 +295,18 @@ Result<> Writer::begin() {
 }
 
 Result<> Writer::put(const RowFields& row) {
-  Use use(put_);
-  use.text(row.key).number(row.create_rev).number(row.mod_rev).number(row.revisions);
-  return use.number(row.flags).number(checksum(row)).blob(row.value).finish("write a row");
+  return write_row(put_, row);
 }
 
-Result<> Writer::remove(std::string_view key) {
-  return Use(remove_).text(key).finish("delete a row");
+Result<bool> Writer::merge(const RowFields& row) {
+  if (merge_ == nullptr) TRY(compile(database_, CORACLE_PUT_ROW " WHERE mod_rev < ?3", merge_));
+  TRY(write_row(merge_, row));
+  return sqlite3_changes(database_.get()) > 0;
+}
+
+Result<bool> Writer::remove(std::string_view key) {
+  TRY(Use(remove_).text(key).finish("delete a row"));
+  return sqlite3_changes(database_.get()) > 0;
 }
 
 Result<> Writer::commit(const Applied& applied) {
@@ -325,8 +350,7 @@ Result<> Writer::check_structure() {
   Use use(statement);
   TRY(use.step("check the database"));
   if (use.bytes(0) == "ok") return {};
-  const std::string_view finding = split(use.bytes(0), '\n').back();
-  return fail(Code::kCorrupt, join({"the database is damaged: ", finding}));
+  return database_damaged(split(use.bytes(0), '\n').back());
 }
 
 Result<> Writer::measure() {
@@ -370,7 +394,8 @@ Result<std::unique_ptr<Reader>> Reader::open(const std::string& path, const char
 }
 
 void Reader::close() {
-  for (SqliteStatement* statement : {&begin_, &end_, &get_, &scan_, &owned_, &count_, &contains_}) {
+  for (SqliteStatement* statement :
+       {&begin_, &end_, &get_, &scan_, &owned_, &count_, &contains_, &index_}) {
     statement->reset();
   }
   database_.reset();
@@ -392,6 +417,8 @@ Result<> Reader::prepare() {
               scan_));
   TRY(compile(database_, "SELECT " CORACLE_ROW_COLUMNS " FROM object WHERE flags & 1", owned_));
   TRY(compile(database_, "SELECT count(*) FROM object WHERE key > ?1 AND key < ?2", count_));
+  TRY(compile(database_, "SELECT key, id FROM object WHERE key > ?1 AND key < ?2 ORDER BY key",
+              index_));
   return compile(database_, "SELECT 1 FROM object WHERE key = ?1", contains_);
 }
 
@@ -420,6 +447,59 @@ Result<uint64_t> Reader::count(std::string_view after, std::string_view end) con
 
 Result<bool> Reader::contains(std::string_view key) const {
   return Use(contains_).text(key).step("look up a row");
+}
+
+Result<> Reader::scan_index(std::string_view after, std::string_view end, KeySink& sink) const {
+  Use use(index_);
+  return feed_keys(use.text(after).text(end), sink);
+}
+
+Result<> Reader::scan_table(RowSink& sink) const {
+  SqliteStatement statement;
+  TRY(compile(database_, "SELECT " CORACLE_ROW_COLUMNS ", id FROM object ORDER BY id", statement));
+  Use use(statement);
+  while (TRY(use.step("list rows"))) {
+    RowFields row = row_of(use);
+    row.id = static_cast<int64_t>(use.integer(7));
+    if (!sink.on_row(row)) break;
+  }
+  return {};
+}
+
+// The index lacks the column `flags`, so SQLite cannot answer from it.
+Result<> Reader::scan_table_keys(KeySink& sink) const {
+  SqliteStatement statement;
+  TRY(compile(database_, "SELECT key, id, flags FROM object ORDER BY id", statement));
+  Use use(statement);
+  return feed_keys(use, sink);
+}
+
+Result<bool> Reader::get_by_id(int64_t id,
+                               std::optional<std::string_view> key,
+                               RowSink& sink) const {
+  SqliteStatement statement;
+  TRY(compile(database_,
+              "SELECT coalesce(?2, key), create_rev, mod_rev, version, flags, crc, value"
+              " FROM object WHERE id = ?1",
+              statement));
+  Use use(statement);
+  use.number(static_cast<uint64_t>(id));
+  if (key) use.text(*key);
+  if (!TRY(use.step("read a row"))) return false;
+  sink.on_row(row_of(use));
+  return true;
+}
+
+Result<bool> Reader::is_misindexed(std::string_view key) const {
+  SqliteStatement statement;
+  TRY(compile(database_, "SELECT key FROM object WHERE id = (SELECT id FROM object WHERE key = ?1)",
+              statement));
+  Use use(statement);
+  return TRY(use.text(key).step("read a row")) && use.bytes(0) != key;
+}
+
+void Reader::release_memory() const {
+  sqlite3_db_release_memory(database_.get());
 }
 
 Result<> Reader::begin() const {

@@ -34,6 +34,20 @@ struct RowFields {
   uint64_t revisions = 0;  // writes since the object was created
   uint32_t flags = 0;
   bool intact = true;  // the checksum is right
+  int64_t id = 0;      // the row's number in the table; set by Reader::scan_table() only
+};
+
+// The reason of errors that concern the pages or the index of the database, and not just one row.
+inline constexpr std::string_view kDatabaseDamaged = "DatabaseDamaged";
+Error database_damaged(std::string_view finding);  // kCorrupt, with that reason
+
+// The key is valid during the call.
+class KeySink {
+ public:
+  virtual void on_key(std::string_view key, int64_t id) = 0;
+
+ protected:
+  ~KeySink() = default;
 };
 
 // Views in RowFields are valid during the call. False: enough.
@@ -63,7 +77,10 @@ class Writer {
   // Between begin and commit.
   Result<> begin();
   Result<> put(const RowFields& row);
-  Result<> remove(std::string_view key);
+  // Writes the row unless its key has one with at least this mod_rev; false then. A row that is not
+  // intact is written with a wrong checksum, so that it stays unreadable.
+  Result<bool> merge(const RowFields& row);
+  Result<bool> remove(std::string_view key);  // false: there was no such row
   Result<> commit(const Applied& applied);
   void roll_back();
 
@@ -76,7 +93,7 @@ class Writer {
   uint64_t bytes_free() const { return bytes_free_; }  // in the file, unused
   Result<> measure();
   // kCorrupt if a page or the index of keys is damaged, which hides rows from lists and lookups.
-  // It reads the whole file, so a large one is not checked.
+  // It reads the whole file, so a large one is left to KeyDigests and the background check.
   Result<> check_structure();
   // Whether shrink() works: not in a file that a release without it has created.
   bool can_shrink() const { return can_shrink_; }
@@ -93,6 +110,7 @@ class Writer {
   Result<> prepare();
   Result<> set_meta(uint64_t key, std::string_view value);
   SqliteDatabase database_;
+  SqliteStatement merge_;  // compiled at its first use
   SqliteStatement begin_, commit_, put_, remove_, set_meta_, get_meta_, page_count_, free_count_;
   uint64_t wal_pages_ = 0;
   uint64_t bytes_used_ = 0;
@@ -113,6 +131,17 @@ class Reader {
   Result<> scan_owned(RowSink& sink) const;  // rows with kHasOwners, in no order
   Result<uint64_t> count(std::string_view after, std::string_view end) const;
   Result<bool> contains(std::string_view key) const;
+  Result<> scan_index(std::string_view after, std::string_view end, KeySink& sink) const;
+
+  // These four do not rely on the index, and serve to check or replace it.
+  Result<> scan_table(RowSink& sink) const;
+  Result<> scan_table_keys(KeySink& sink) const;
+  // With `key`, the checksum is tested as if the row had that key. False: no such row.
+  Result<bool> get_by_id(int64_t id, std::optional<std::string_view> key, RowSink& sink) const;
+  // Whether the index entry of `key` leads to a row with another key.
+  Result<bool> is_misindexed(std::string_view key) const;
+
+  void release_memory() const;  // The next reads come from the file.
   // Between the two, all reads see one state.
   Result<> begin() const;
   void end() const;
@@ -123,7 +152,7 @@ class Reader {
   void close();
   const char* vfs_ = nullptr;
   SqliteDatabase database_;
-  SqliteStatement begin_, end_, get_, scan_, owned_, count_, contains_;
+  SqliteStatement begin_, end_, get_, scan_, owned_, count_, contains_, index_;
 };
 
 // The error of a write for which there was no room: it may be tried again later.

@@ -33,10 +33,19 @@ uint64_t capacity_of(const Writer& writer, port::Disk& disk, const StoreOptions&
   return std::min(options.bytes_max, writer.bytes_used() + writer.bytes_free() + space->available);
 }
 
+// A row that the index hides from its deletion would stay in the table, and return with a repair.
+Result<> remove_row(Writer& writer, const std::string& key, const MemoryRow& deletion) {
+  if (TRY(writer.remove(key)) || deletion.stored.create_rev == 0) return {};
+  const std::optional<Applied> stored = TRY(writer.applied());
+  const uint64_t index = stored ? stored->last.index : 0;
+  if (deletion.stored.create_rev > index || deletion.mod_rev <= index) return {};
+  return database_damaged("its index has lost the key " + key);
+}
+
 Result<> write_rows(Writer& writer, const Generation& generation) {
   for (const auto& [key, row] : generation.rows) {
     if (!row.stored.object) {
-      TRY(writer.remove(key));
+      TRY(remove_row(writer, key, row));
       continue;
     }
     RowFields fields;

@@ -73,6 +73,7 @@ class Flusher : private port::Alarm {
   void restart(const Applied& applied);
   // Somebody else found no room: full() until the next flush, which is due after kFullRetry.
   void assume_full();
+  void stop() { failed_ = true; }  // The database is damaged; the log keeps what is in memory.
   bool full() const { return full_; }
   bool busy() const { return busy_; }
   uint64_t durable() const { return durable_; }

@@ -7,8 +7,10 @@ namespace coracle::store {
 
 namespace {
 
-constexpr Duration kScrubEvery = minutes(1);
-constexpr size_t kScrubRows = 16;
+// A little less than the interval of a node's heartbeats, with which the check wakes up.
+constexpr Duration kScrubEvery = seconds(9);
+// A chunk has about 64 KiB, so a pass over the database takes at most about a day.
+constexpr uint64_t kDatabaseBytesPerChunk = uint64_t{256} << 20;
 
 }  // namespace
 
@@ -22,7 +24,8 @@ LeaderNotices::LeaderNotices(const Replica& replica,
       proposer_(replica.proposer),
       desk_(replica.desk),
       followers_(followers),
-      keys_(keys) {}
+      keys_(keys),
+      next_scrub_(parts_.clock.now() + kScrubEvery) {}
 
 // What gets lost on the way is said again before long.
 bool LeaderNotices::tell_leader(const Word& word) {
@@ -61,17 +64,27 @@ void LeaderNotices::report_full_disk() {
   if (storage_.flusher().full()) static_cast<void>(tell_leader({Word::About::kDiskFull, {}}));
 }
 
-// The machine is awake anyway: time to look at some rows that perhaps nobody has read for years.
-bool LeaderNotices::vouch(std::string_view node) {
-  if (parts_.clock.now() >= next_scrub_ && !status_.stopped()) {
-    next_scrub_ = parts_.clock.now() + kScrubEvery;
-    storage_.state().scrub(kScrubRows);
-  }
-  storage_.state().trim_history();
+// It has no timer of its own, and runs when the machine is awake anyway.
+void LeaderNotices::check_database() {
+  const Mono now = parts_.clock.now();
+  if (now < next_scrub_ || status_.stopped() || storage_.state().comparing()) return;
+  next_scrub_ = now + kScrubEvery;
+  storage_.state().scrub(
+      1 + static_cast<size_t>(storage_.flusher().bytes_used() / kDatabaseBytesPerChunk));
+  report_damaged_rows();
+}
+
+void LeaderNotices::report_damaged_rows() {
   for (const std::string& key : storage_.state().take_damaged()) {
     static_cast<void>(tell_leader({Word::About::kRowDamaged, key}));
     desk_.tell_damaged(key);
   }
+}
+
+bool LeaderNotices::vouch(std::string_view node) {
+  check_database();
+  storage_.state().trim_history();
+  report_damaged_rows();
   return tell_leader({Word::About::kNodeAlive, node});
 }
 

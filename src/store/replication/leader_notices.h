@@ -15,10 +15,12 @@ class LeaderNotices final : public Vault::Owner {
 
   void hear(raft::NodeId from, const Word& word);
   void report_full_disk();  // at least once for each heartbeat of the leader
+  void check_database();    // its next slice, if one is due
   bool vouch(std::string_view node);
 
  private:
   bool tell_leader(const Word& word);
+  void report_damaged_rows();
   Result<> renew_key() override;
 
   StoreParts& parts_;

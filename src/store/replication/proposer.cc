@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/tooth.h"
 #include "store/disk/pack.h"
+#include "store/replaceable.h"
 #include "store/replication/heartbeat.h"
 #include "store/stored_size.h"
 #include "store/unavailable.h"
@@ -249,6 +250,7 @@ Result<> Proposer::check_expectation(const Mutation& mutation, raft::Index index
     const Result<uint64_t> stored = parts_.state.look_up(key);
     lost = !stored && stored.error().code == Code::kCorrupt && !quorum_needed_;
     if (!lost) version = TRY(stored);
+    if (lost && mutation.operation == Operation::kPut) TRY(check_replaceable(parts_.state, key));
   }
   const bool pointless = mutation.operation == Operation::kDelete && version == 0 && !lost;
   if (version == mutation.expected && !pointless) {

@@ -78,7 +78,7 @@ void Snapshots::send_snapshot(raft::Message message) {
   if (parts_.options.transport != nullptr && message.snapshot.index == raft_.applied().index &&
       storage_.pins()->streams < kStreamsMax) {
     stream = RowStream::open(parts_.path, parts_.disk.sqlite_vfs(), storage_.state().memtable(),
-                             storage_.pins());
+                             storage_.state().key_digest(), storage_.pins());
   }
   if (!stream) {
     LOG(kWarn, "store: cannot send a snapshot", kv("to", to), kv("error", stream.error().message));
