@@ -10,8 +10,7 @@
 
 namespace coracle {
 
-// The lines of a file in UTF-8 or UTF-16, without a byte order mark, surrounding white space, empty
-// lines and lines that begin with '#'. Of UTF-16, characters beyond ASCII become '?'.
+// As text_lines() of base/text_lines.h gives them.
 Result<std::vector<std::string>> read_text_lines(port::Disk& disk, const std::string& path);
 
 }  // namespace coracle

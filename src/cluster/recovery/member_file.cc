@@ -6,7 +6,6 @@
 #include "base/bytes.h"
 #include "cluster/agent_identity.h"
 #include "cluster/join/server_join.h"
-#include "config/text_file.h"
 #include "json/checksum.h"
 #include "pki/digest.h"
 #include "store/disk/damage.h"
@@ -18,11 +17,11 @@ namespace {
 
 // The newest first.
 std::vector<std::string> secrets_key_digests(port::Disk& disk, const std::string& data_dir) {
-  const auto lines = read_text_lines(disk, data_dir + kSecretsKeyFile);
+  const auto keys = store::read_secrets_keys(disk, data_dir + kSecretsKeyFile);
   std::vector<std::string> digests;
-  if (!lines) return digests;
-  for (const std::string& line : *lines)
-    digests.push_back(hex(pki::sha256(line).substr(0, 8)));
+  if (!keys) return digests;
+  for (const std::string& key : *keys)
+    digests.push_back(hex(pki::sha256(hex(key)).substr(0, 8)));
   return digests;
 }
 

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/error_reason.h"
 #include "base/log.h"
+#include "base/text_lines.h"
 #include "pki/digest.h"
 #include "pki/seal.h"
 #include "port/may_exist.h"
@@ -28,6 +29,26 @@ bool is_sealed(std::string_view text) {
   return text.size() > kHeadBytes && text[0] == kSealed;
 }
 
+Result<std::vector<std::string>> read_secrets_keys(port::Disk& disk, const std::string& path) {
+  const auto damaged = [&path](std::string_view cause) {
+    return with_reason(
+        fail(Code::kCorrupt, join({path, " is damaged: ", cause, "; copy it from another server"})),
+        kSecretsKeyUnusable);
+  };
+  std::vector<std::string> keys;
+  for (const std::string& line : text_lines(TRY(disk.read_file(path)))) {
+    std::optional<std::string> key =
+        from_hex(trim(std::string_view(line).substr(0, line.find('#'))));
+    if (!key || key->size() != pki::kSealKeyBytes)
+      return damaged(join({"key ", std::to_string(keys.size() + 1),
+                           " is not a line of 64 hexadecimal digits, in UTF-8 or in UTF-16 with a "
+                           "byte order mark"}));
+    keys.push_back(std::move(*key));
+  }
+  if (keys.empty()) return damaged("it has no key");
+  return keys;
+}
+
 Vault::Key Vault::make_key(std::string bytes) {
   const std::string digest = pki::sha256(bytes);
   return {get_u32(digest.data()), std::move(bytes)};
@@ -35,19 +56,10 @@ Vault::Key Vault::make_key(std::string bytes) {
 
 Result<> Vault::load() {
   if (disk_ == nullptr || !port::may_exist(*disk_, sealing_.file)) return {};
-  const std::string text = TRY(disk_->read_file(sealing_.file));
+  std::vector<std::string> keys = TRY(read_secrets_keys(*disk_, sealing_.file));
   keys_.clear();
-  // People keep a copy of this file, and an editor may add a byte order mark and carriage returns.
-  const std::string_view lines =
-      std::string_view(text).substr(text.starts_with("\xEF\xBB\xBF") ? 3 : 0);
-  for (const std::string_view line : split(trim(lines), '\n')) {
-    std::optional<std::string> key = from_hex(trim(line));
-    if (!key || key->size() != pki::kSealKeyBytes)
-      return with_reason(
-          fail(Code::kCorrupt, join({sealing_.file, " is damaged: copy it from another server"})),
-          kSecretsKeyUnusable);
-    keys_.push_back(make_key(std::move(*key)));
-  }
+  for (std::string& key : keys)
+    keys_.push_back(make_key(std::move(key)));
   return {};
 }
 

@@ -103,6 +103,10 @@ class Vault {
   size_t saves_ = 0;  // that are running
 };
 
+// The bytes of the keys in such a file, the newest first. People keep copies of it, so it may have
+// comments, and the encoding and line ends of any editor.
+Result<std::vector<std::string>> read_secrets_keys(port::Disk& disk, const std::string& path);
+
 bool is_sealed(std::string_view text);
 
 // As without a vault (store.h), with Secrets sealed.

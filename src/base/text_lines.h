@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The lines of small ASCII files that people write or copy, as editors on any system save them.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace coracle {
+
+// The lines of a text in UTF-8 or UTF-16, without a byte order mark, surrounding white space, empty
+// lines and lines that begin with '#'. Of UTF-16, characters beyond ASCII become '?'.
+std::vector<std::string> text_lines(std::string_view bytes);
+
+}  // namespace coracle
