@@ -2,11 +2,13 @@
 #include "cli/archive_file.h"
 
 #include <cerrno>
+#include <climits>
 #include <csignal>
 #include <cstdlib>
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 namespace coracle::cli {
@@ -43,6 +45,28 @@ void remove_if_interrupted(const std::string& path) {
   }
 }
 
+// The regular or missing file that a new one can replace, after following symbolic links. Empty for
+// a device, a pipe, a link without a target, or a descriptor of a process, such as /dev/stdout.
+std::string replaceable_file(std::string path) {
+  constexpr int kLinksMax = 40;
+  constexpr int kProcMagic = 0x9fa0;
+  for (int links = 0; links < kLinksMax; ++links) {
+    struct stat found {};
+    if (::lstat(path.c_str(), &found) != 0) return links == 0 ? path : std::string();
+    if (!S_ISLNK(found.st_mode)) return S_ISREG(found.st_mode) ? path : std::string();
+    const std::string directory = path.substr(0, path.rfind('/') + 1);
+    struct statfs file_system {};
+    if (::statfs((directory + ".").c_str(), &file_system) == 0 && file_system.f_type == kProcMagic)
+      return {};
+    std::string target(PATH_MAX, '\0');
+    const ssize_t bytes = ::readlink(path.c_str(), target.data(), target.size());
+    if (bytes <= 0) return {};
+    target.resize(static_cast<size_t>(bytes));
+    path = target.starts_with('/') ? target : directory + target;
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<ArchiveInput> open_archive_file(const std::string& path) {
@@ -62,13 +86,12 @@ ArchiveOutput::~ArchiveOutput() {
 }
 
 Result<> ArchiveOutput::open() {
-  struct stat found {};
   if (path_ == "-") {
     fd_ = port_linux::Fd(::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0));
-  } else if (::lstat(path_.c_str(), &found) == 0 && !S_ISREG(found.st_mode)) {
+  } else if (target_ = replaceable_file(path_); target_.empty()) {
     fd_ = port_linux::Fd(::open(path_.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC));
   } else {
-    partial_ = path_ + ".partial-XXXXXX";
+    partial_ = target_ + ".partial-XXXXXX";
     fd_ = port_linux::Fd(::mkostemp(partial_.data(), O_CLOEXEC));
     if (fd_.valid()) remove_if_interrupted(partial_);
   }
@@ -89,8 +112,8 @@ Result<> ArchiveOutput::write(std::string_view bytes) {
 Result<> ArchiveOutput::commit(port::Disk& disk) {
   if (partial_.empty()) return {};
   if (::fsync(fd_.get()) != 0) return failure();
-  TRY(disk.rename(partial_, path_));
-  return disk.sync_directory(path_.substr(0, path_.rfind('/') + 1) + ".");
+  TRY(disk.rename(partial_, target_));
+  return disk.sync_directory(target_.substr(0, target_.rfind('/') + 1) + ".");
 }
 
 Error ArchiveOutput::failure() const {

@@ -18,7 +18,8 @@ struct ArchiveInput {
 
 Result<ArchiveInput> open_archive_file(const std::string& path);
 
-// A regular file gets its name only when it is complete. A link, a pipe or a device is written to.
+// A regular file gets its name only when it is complete. A symbolic link stays, and the file
+// that it leads to is replaced in the same way. A pipe or a device is written to.
 class ArchiveOutput {
  public:
   explicit ArchiveOutput(std::string path) : path_(std::move(path)) {}
@@ -34,6 +35,7 @@ class ArchiveOutput {
   Error failure() const;
 
   const std::string path_;
+  std::string target_;  // that `partial_` becomes
   std::string partial_;
   port_linux::Fd fd_;
 };
