@@ -21,7 +21,8 @@ Replica read_replica(json::Node row) {
           std::string(row["address"].string()),
           {row["requested"].boolean(), row["connected"].boolean(), row["lost"].boolean(),
            row["removed"].boolean(), row["syncPercent"].integer(-1),
-           std::string(row["problem"].string())}};
+           std::string(row["problem"].string())},
+          row["needsComparison"].boolean()};
 }
 
 void write_replica(const Replica& replica, json::Node row) {
@@ -30,6 +31,7 @@ void write_replica(const Replica& replica, json::Node row) {
   row.set("current", replica.is_current);
   row.set("session", replica.session);
   row.set("address", replica.address);
+  if (replica.needs_comparison) row.set("needsComparison", true);
   const ReplicaReport& report = replica.report;
   if (report.is_requested) row.set("requested", true);
   if (report.is_connected) row.set("connected", true);
@@ -47,6 +49,8 @@ std::string describe_replica(const Replica& replica, bool is_ready) {
                                                          : "outdated"});
   if (!is_ready) return text + " (the node is not ready)";
   if (!report.problem.empty()) return join({text, " (", report.problem, ")"});
+  if (replica.needs_comparison && !report.is_connected)
+    return text + " (it has restarted, and waits to be compared with the other replica)";
   if (report.is_connected && report.sync_percent >= 0)
     return join({text, " (", std::to_string(report.sync_percent), "% synced)"});
   return report.is_connected ? text : text + " (not connected)";
@@ -147,7 +151,7 @@ Call replication_call(const Object& volume, const ReplicationRecord& record) {
 
 bool may_replace_peer(const ReplicationRecord& record, const Replica& kept) {
   const Replica& peer = record.peer_of(kept.node);
-  return kept.is_current && !kept.report.is_lost &&
+  return kept.is_current && !kept.needs_comparison && !kept.report.is_lost &&
          (!peer.is_current || (record.writer != peer.node && record.primary != peer.node));
 }
 
@@ -157,6 +161,7 @@ void replace_replica(ReplicationRecord& record,
                      uint64_t version) {
   if (record.primary == replica.node) record.primary.clear();
   if (record.writer == replica.node) record.writer.clear();
+  record.peer_of(replica.node).needs_comparison = false;
   replica = {std::move(node), std::max(record.newest_id() + 1, static_cast<int64_t>(version)),
              !record.peer_of(replica.node).is_current};
 }
@@ -207,7 +212,8 @@ ReplicationSummary summarize(const ReplicationRecord& record, std::array<bool, 2
   for (size_t i = 0; i < 2; ++i) {
     const Replica& replica = record.replicas[i];
     const bool is_up = is_ready[i] && replica.is_current;
-    is_available = is_available || (is_up && !replica.report.is_lost);
+    is_available = is_available || (is_up && !replica.report.is_lost &&
+                                    (!replica.needs_comparison || replica.report.is_connected));
     is_in_sync = is_in_sync && is_up && replica.report.is_connected;
     is_syncing = is_syncing ||
                  (is_ready[i] && replica.report.is_connected && replica.report.sync_percent >= 0);

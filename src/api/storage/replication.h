@@ -43,6 +43,9 @@ struct Replica {
   std::string session = {};  // changes with each boot of the node; empty: there is no file yet
   std::string address = {};
   ReplicaReport report = {};
+  // It was the writer when its node lost power. Its disk may have failed just before, unrecorded,
+  // and then only the peer has the last writes. It is not used until DRBD has compared the two.
+  bool needs_comparison = false;
   friend bool operator==(const Replica&, const Replica&) = default;
 };
 

@@ -250,6 +250,9 @@ void ReplicaActor::update_access(const ReplicaPlan& plan) {
     if (!record_->primary.empty() && record_->primary != state_.node)
       return waiting_for(join({"node ", record_->primary, " to release the volume"}));
     if (!record_->is_formatted) return waiting_for("both replicas to be created");
+    if (own()->needs_comparison)
+      return waiting_for(join(
+          {"node ", record_->peer_of(state_.node).node, ", whose replica may have later writes"}));
     return waiting_for(own()->is_current ? "the replica to be promoted"
                                          : "the outdated replica to be synced");
   };

@@ -33,7 +33,9 @@ class ReplicaPlanner {
         plan_(plan) {}
 
   void run() {
-    if (plan_withdrawal() || plan_attachment() || plan_registration() || plan_failed_disk()) return;
+    if (plan_withdrawal() || plan_attachment() || plan_registration() || plan_failed_disk() ||
+        plan_comparison())
+      return;
     plan_.is_ready = is_wanted() && record_.writer == own_.node && record_.is_formatted &&
                      drbd_.is_primary && state_.is_mounted && !state_.is_file_system_busy;
     if (is_in_sync() ? plan_replicating() : plan_alone()) return;
@@ -54,7 +56,9 @@ class ReplicaPlanner {
     return has_peer() && drbd_.connection == DrbdConnection::kConnected && !drbd_.is_suspended &&
            drbd_.disk == DrbdDisk::kUpToDate && drbd_.peer_disk == DrbdDisk::kUpToDate;
   }
-  bool has_all_writes() const { return own_.is_current && drbd_.disk == DrbdDisk::kUpToDate; }
+  bool has_all_writes() const {
+    return own_.is_current && !own_.needs_comparison && drbd_.disk == DrbdDisk::kUpToDate;
+  }
   bool is_candidate() const {
     return is_wanted() && has_all_writes() && (record_.is_formatted || peer_.is_current);
   }
@@ -114,6 +118,21 @@ class ReplicaPlanner {
     own.session = state_.attachment.session;
     own.address = state_.address;
     if (is_new_session && record_.writer == peer_.node && peer_.is_current) own.is_current = false;
+    // A writer that was marked as ahead had given up its peer before.
+    if (is_new_session && record_.writer == own_.node && record_.is_formatted &&
+        !state_.files.is_ahead && !peer_.session.empty())
+      own.needs_comparison = true;
+    return true;
+  }
+
+  // A secondary that loses the primary's disk begins a new generation. If that has happened, DRBD
+  // makes this replica the target of a resync, and it is up to date only afterwards.
+  bool plan_comparison() {
+    const bool is_compared =
+        has_peer() && drbd_.disk == DrbdDisk::kUpToDate &&
+        (drbd_.peer_disk == DrbdDisk::kUpToDate || drbd_.peer_disk == DrbdDisk::kInconsistent);
+    if (!own_.needs_comparison || !is_compared) return false;
+    propose().on(own_.node)->needs_comparison = false;
     return true;
   }
 

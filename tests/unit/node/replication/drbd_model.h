@@ -129,6 +129,12 @@ class Drbd {
     return true;
   }
 
+  // Of a connected primary. Its metadata stay as they are, and the secondary notes the loss.
+  void fail_disk(Device& device) {
+    device.status.disk = device.peer->status.peer_disk = DrbdDisk::kFailed;
+    diverge(device.peer->image);
+  }
+
   void resume(Device& device) {
     if (std::exchange(device.status.is_suspended, false)) diverge(device.image);
   }

@@ -12,7 +12,13 @@
 namespace coracle::node::drbd_model {
 namespace {
 
-enum class Bug : uint8_t { kNone, kTrustsStaleRecord, kNeverFences, kHidesReboot };
+enum class Bug : uint8_t {
+  kNone,
+  kTrustsStaleRecord,
+  kNeverFences,
+  kHidesReboot,
+  kSkipsComparison
+};
 
 class ReplicaWorld {
  public:
@@ -30,6 +36,36 @@ class ReplicaWorld {
       if (below(calm) == 0) inject_fault();
       advance();
     }
+    return recover();
+  }
+
+  // The primary's disk fails, some writes reach only the secondary, and before anybody has noticed,
+  // the primary loses power, often with the secondary. Then they return in any order.
+  std::string run_with_unrecorded_disk_failure() {
+    Host& primary = hosts_[0];
+    Host& secondary = hosts_[1];
+    while (writes() < 3 && violation_.empty())
+      advance();
+    drbd_.fail_disk(primary.device);
+    for (size_t left = 1 + below(3); left > 0; --left) {
+      acknowledged_.set(writes());
+      secondary.device.image.cached = secondary.device.image.durable = acknowledged_;
+    }
+    cut_power(primary);
+    if (below(4) != 0) cut_power(secondary);
+    for (int i = 0; i < 2000 && violation_.empty(); ++i) {
+      Host& host = hosts_[below(2)];
+      if (below(300) == 0) host.is_off = false;
+      if (below(300) == 0) drbd_.break_link(host.device);
+      if (below(300) == 0) restart_daemon(host);
+      if (below(600) == 0) cut_power(host);
+      advance();
+    }
+    return recover();
+  }
+
+  // Without further faults, writes must go on and both replicas become current.
+  std::string recover() {
     for (Host& host : hosts_)
       host.is_off = host.is_cut_off = host.lacks_store = false;
     const size_t before = writes();
@@ -244,6 +280,8 @@ class ReplicaWorld {
     state.is_confirmed =
         (state.is_confirmed && host.confirmed == host.view) || bug_ == Bug::kTrustsStaleRecord;
     host.plan = plan_replica(&history_[host.view], state);
+    if (bug_ == Bug::kSkipsComparison && own != nullptr)
+      host.plan.proposal.on(state.node)->needs_comparison = false;
     host.planned_at = host.view;
     host.has_access = host.has_access || host.plan.is_ready;
     if (host.plan.steps.empty()) return;
@@ -367,6 +405,30 @@ TEST(ReplicaSimulation, NoAcknowledgedRecordIsLostAndThereIsOneWriter) {
     failovers += world.failovers() - 1;
   }
   EXPECT_GT(failovers, seeds / 10);
+}
+
+TEST(ReplicaSimulation, WritesThatOnlyTheSecondaryHasOutlastAPowerCut) {
+  size_t losses_without_comparison = 0;
+  for (uint32_t seed = 0; seed < 500; ++seed) {
+    ASSERT_EQ(ReplicaWorld(seed, Bug::kNone).run_with_unrecorded_disk_failure(), "")
+        << "seed " << seed;
+    if (ReplicaWorld(seed, Bug::kSkipsComparison)
+            .run_with_unrecorded_disk_failure()
+            .starts_with("a writer lacks"))
+      ++losses_without_comparison;
+  }
+  EXPECT_GT(losses_without_comparison, 50u);
+}
+
+TEST(ReplicaSimulation, GivingUpThePeerEndsTheWaitForIt) {
+  api::ReplicationRecord record;
+  record.is_formatted = true;
+  record.replicas = {{{"a", 1, true, "s"}, {"b", 1, false, "s"}}};
+  record.replicas[0].needs_comparison = true;
+  EXPECT_EQ(api::summarize(record, {true, false}).state, "Unavailable");
+  EXPECT_FALSE(api::may_replace_peer(record, record.replicas[0]));
+  api::replace_replica(record, record.replicas[1], "b", 2);
+  EXPECT_EQ(api::summarize(record, {true, false}).state, "Degraded");
 }
 
 TEST(ReplicaSimulation, FindsPlantedBugs) {
