@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/supervisor_command.h"
+#include "cluster/recovery/rehearsal.h"
 #include "control/stop_control.h"
 #include "node/cni/cni_calls.h"
 #include "node/cri/cri_runtime.h"
@@ -24,6 +25,7 @@
 #include "node/runtime/links.h"
 #include "port/linux/block_devices.h"
 #include "port/linux/machine.h"
+#include "port/linux/netlink/isolated_network.h"
 #include "port/linux/plugin_host.h"
 #include "port/linux/sandbox/host_namespaces.h"
 #include "port/linux/service/pid_file_owner.h"
@@ -154,6 +156,12 @@ void remove_cgroups(port::Disk& disk, const std::string& parent) {
 }
 
 Result<> clean_kernel(port_linux::Machine& machine, const Config& config) {
+  // The links and rules of a rehearsal end with its namespace, and those of the host are not its.
+  if (const std::string rehearsal = config.run_dir + cluster::kRehearsalNamespaceFile;
+      machine.disk().stat(rehearsal)) {
+    remove_cgroups(machine.disk(), config.cgroup_parent);
+    return port_linux::IsolatedNetwork::remove(rehearsal);
+  }
   TRY(machine.links().remove_link(node::tunnel_link_name(config.bridge)));  // before its filter
   TRY(machine.links().remove_link(node::wireguard_link_name(config.bridge)));
   TRY(machine.packet_filter().remove().with("nftables"));

@@ -21,6 +21,26 @@ std::string make_uid(port::Random& random) {
 
 }  // namespace
 
+std::string record_object_text(const api::ObjectRef& stored,
+                               const std::string& name,
+                               const std::string& document,
+                               port::Random& random,
+                               Wall now) {
+  json::Tree tree;
+  const json::Node object = stored ? stored->parse(tree) : tree.make_object();
+  if (!stored) {
+    object.set("kind", "ConfigMap");
+    object.set("apiVersion", "v1");
+    const json::Node metadata = object.object("metadata");
+    metadata.set("name", name);
+    metadata.set("namespace", api::kRecordNamespace);
+    metadata.set("uid", make_uid(random));
+    metadata.set("creationTimestamp", rfc3339(now));
+  }
+  object.object("data").set(api::kRecordKey, document);
+  return api::normal_text(api::kConfigMap, object);
+}
+
 RecordUpdate::RecordUpdate(const RecordContext& context, Editor& editor)
     : context_(context),
       editor_(editor),
@@ -64,23 +84,12 @@ void RecordUpdate::on_confirmed(Result<> outcome) {
   if (linked()) return;
   if (!revised) return end(revised.error());
   if (revised->empty() || (record && *revised == json::write(record))) return end({});
-  json::Tree tree;
-  const json::Node object = stored ? stored->parse(tree) : tree.make_object();
-  if (!stored) {
-    object.set("kind", "ConfigMap");
-    object.set("apiVersion", "v1");
-    const json::Node metadata = object.object("metadata");
-    metadata.set("name", name_);
-    metadata.set("namespace", api::kRecordNamespace);
-    metadata.set("uid", make_uid(context_.random));
-    metadata.set("creationTimestamp", rfc3339(context_.clock.wall()));
-  }
-  object.object("data").set(api::kRecordKey, *revised);
   store::Proposal proposal;
   proposal.kind = &api::kConfigMap;
   proposal.ns = api::kRecordNamespace;
   proposal.name = name_;
-  proposal.text = api::normal_text(api::kConfigMap, object);
+  proposal.text =
+      record_object_text(stored, name_, *revised, context_.random, context_.clock.wall());
   proposal.expected = stored ? stored->version() : 0;
   context_.store.propose(std::move(proposal), *this);
 }

@@ -16,6 +16,13 @@
 
 namespace coracle::cluster {
 
+// The stored text of the record's ConfigMap with this document. `stored` is null for a new one.
+std::string record_object_text(const api::ObjectRef& stored,
+                               const std::string& name,
+                               const std::string& document,
+                               port::Random& random,
+                               Wall now);
+
 struct RecordContext {
   store::Store& store;
   port::Clock& clock;

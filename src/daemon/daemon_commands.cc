@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "budget/budget.h"
 #include "cluster/recovery/data_format.h"
+#include "cluster/recovery/rehearsal.h"
 #include "cluster/startup/node_name.h"
 #include "config/image_settings.h"
 #include "config/memory_budget.h"
@@ -51,6 +52,13 @@ Result<Level> log_level(const std::string& text) {
                                        "\": expected error, warn, info or debug"}));
 }
 
+Result<port_linux::IsolatedNetwork> isolate_rehearsal(const Config& config) {
+  TRY(port_linux::Machine().disk().make_directories(config.run_dir, 0755));
+  LOG(kInfo, "daemon: this is a rehearsal; the server and its Pods reach no network");
+  return port_linux::IsolatedNetwork::enter(config.run_dir + cluster::kRehearsalNamespaceFile)
+      .with("cannot isolate the rehearsal");
+}
+
 }  // namespace
 
 // Each run has a new machine, so that nothing of the one before, such as a hung job, delays it.
@@ -59,12 +67,15 @@ Result<int> run_daemon(const Config& given) {
   set_log_level(TRY(log_level(config.log_level)));
   port_linux::collect_problems();
   TRY(control::parse_shutdown_grace_period(config.shutdown_grace_period));
+  std::optional<port_linux::IsolatedNetwork> isolation;
+  if (config.rehearsal) isolation.emplace(TRY(isolate_rehearsal(config)));
   std::unique_ptr<port_linux::PidFile> pid_file;
   Lifecycle lifecycle;
   bool is_restart = false;
   while (lifecycle.phase() != Phase::kStopped && !port_linux::was_asked_to_stop()) {
     port_linux::Machine machine({config.shim, config.crun});
     LinuxPlatform platform(machine, config, is_restart);
+    if (isolation) platform.use_isolation(*isolation);
     machine.set_memory_budget(TRY(memory_budget_bytes(config, machine.disk())));
     const uint64_t available = node::daemon_memory_limit(machine.disk());
     machine.budget().request_bytes_max = budget::request_bytes_max(available);

@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "daemon/node_side.h"
+#include "http/server.h"
 
 namespace coracle::daemon {
 
@@ -20,6 +21,12 @@ LinuxPlatform::LinuxPlatform(port_linux::Machine& machine, const Config& config,
 void LinuxPlatform::run() {
   machine_.run();
   running_.reset();
+}
+
+Result<> LinuxPlatform::listen_on_host(http::Server& server, const port::Endpoint& at) {
+  if (isolation_ == nullptr) return {};
+  const port_linux::NetworkVisit on_host = TRY(isolation_->visit_host());
+  return server.listen(network(), at);
 }
 
 void LinuxPlatform::query_runtime(cluster::Completion<> done) {

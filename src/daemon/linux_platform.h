@@ -10,6 +10,7 @@
 #include "daemon/commands/command_processes.h"
 #include "daemon/platform.h"
 #include "port/linux/machine.h"
+#include "port/linux/netlink/isolated_network.h"
 #include "port/linux/service/watchdog.h"
 
 namespace coracle::daemon {
@@ -18,6 +19,7 @@ class LinuxPlatform final : public Platform, port_linux::SignalEvents, port_linu
  public:
   LinuxPlatform(port_linux::Machine& machine, const Config& config, bool is_restart);
 
+  void use_isolation(const port_linux::IsolatedNetwork& isolation) { isolation_ = &isolation; }
   void run();  // the event loop, until end_run()
 
   budget::Budget& budget() override { return machine_.budget(); }
@@ -27,6 +29,7 @@ class LinuxPlatform final : public Platform, port_linux::SignalEvents, port_linu
   port::HostNetwork& host_network() override { return machine_.host_network(); }
   port::Redirect& redirect() override { return machine_.redirect(); }
   streams::CommandRunner* commands() override { return &commands_; }
+  Result<> listen_on_host(http::Server& server, const port::Endpoint& at) override;
   void query_runtime(cluster::Completion<> done) override;
   std::unique_ptr<LocalNode> make_node(const Config& config) override;
   void on_phase(Phase phase) override;
@@ -40,6 +43,7 @@ class LinuxPlatform final : public Platform, port_linux::SignalEvents, port_linu
 
   port_linux::Machine& machine_;
   const Config& config_;
+  const port_linux::IsolatedNetwork* isolation_ = nullptr;
   port_linux::Watchdog watchdog_;
   control::RuntimeVersionQuery runtime_query_;
   CommandProcesses commands_{machine_, config_};

@@ -17,6 +17,10 @@
 #include "port/redirect.h"
 #include "streams/command_runner.h"
 
+namespace coracle::http {
+class Server;
+}
+
 namespace coracle::daemon {
 
 class LocalNode;
@@ -39,6 +43,8 @@ class Platform : public cluster::Host {
   virtual port::HostNetwork& host_network() = 0;
   virtual port::Redirect& redirect() = 0;
   virtual streams::CommandRunner* commands() { return nullptr; }
+  // A rehearsal has a loopback interface of its own. This listens on the host's as well.
+  virtual Result<> listen_on_host(http::Server&, const port::Endpoint&) { return {}; }
 
   // Finds the version of the container runtime, for the nodes that are made afterwards.
   virtual void query_runtime(cluster::Completion<> done) = 0;

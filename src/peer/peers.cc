@@ -214,6 +214,9 @@ void Peers::call(Remote& to) {
   if (to.current != nullptr && !to.current->is_outdated()) return;
   const std::optional<port::Endpoint> endpoint = to.next_endpoint();
   if (!endpoint) return;
+  if (store::is_former_member(to.id()) && options_.callers != nullptr &&
+      !options_.callers->may_connect(endpoint->host, true))
+    return to.failed(random_, false);
   links_.push_back(std::make_unique<Link>(around_, to.id()));
   to.calling = links_.back().get();
   to.calling->call(network_, *endpoint, client_tls_);
@@ -222,6 +225,7 @@ void Peers::call(Remote& to) {
 void Peers::on_accept(std::unique_ptr<port::Stream> stream) {
   if (delivery_.events == nullptr) return;  // closes it
   const std::string address = stream->peer().host;
+  if (options_.callers != nullptr && !options_.callers->may_connect(address, false)) return;
   if (!failed_handshakes_.allows(address, clock_.now()) || !make_room())
     return budget::count_refusal("peer_connections", budget::Tier::kUnauthenticated, address);
   links_.push_back(std::make_unique<Link>(around_, raft::kNobody));

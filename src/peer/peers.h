@@ -30,6 +30,8 @@ class ClockListener {
 // Hears of callers that this member does not expect.
 class CallerListener {
  public:
+  // Asked before TLS, for each caller and before a former member is dialed.
+  virtual bool may_connect(const std::string& host, bool is_former_member) = 0;
   virtual void on_refused_caller(const std::string& host) = 0;
   // It has a certificate of this cluster, and is neither a member nor known to have been removed.
   virtual void on_unknown_member(const std::string& host) = 0;

@@ -7,6 +7,7 @@
 #include "api/ports.h"
 #include "base/bytes.h"
 #include "cluster/agent_identity.h"
+#include "port/may_exist.h"
 #include "store/backup/fence.h"
 #include "store/disk/database.h"
 
@@ -15,6 +16,8 @@ namespace coracle::cluster {
 namespace {
 
 constexpr const char* kUnconfirmedFile = "/unconfirmed-restore";
+constexpr const char* kFormerQuorumFile = "/former-quorum";
+constexpr const char* kInUseFile = "/restore-in-use";
 
 // Backups of every release have this object. Those of release 0.1.0 list no members.
 Result<std::vector<port::Endpoint>> api_endpoints(port::Disk& disk,
@@ -54,34 +57,51 @@ Result<std::vector<port::Endpoint>> record_former_servers(port::Disk& disk,
     lines += endpoint_text(server) + "\n";
     peer_addresses.push_back(endpoint_text({server.host, api::kMemberPort}));
   }
-  if (servers.empty()) return servers;
   TRY(store::add_former_addresses(directory, std::move(peer_addresses), disk));
   TRY(disk.replace_file(directory + kUnconfirmedFile, lines, 0600));
   return servers;
 }
 
 Result<> confirm_restore(port::Disk& disk, const std::string& directory) {
-  TRY(disk.remove(directory + kUnconfirmedFile));
+  for (const char* file : {kUnconfirmedFile, kFormerQuorumFile, kInUseFile})
+    TRY(disk.remove(directory + file));
   return disk.sync_directory(directory);
 }
 
-std::optional<std::vector<port::Endpoint>> servers_to_probe_for_restore(
-    port::Disk& disk, const Config& config, const store::StoreOptions& options) {
-  const Result<std::string> text = disk.read_file(options.directory + kUnconfirmedFile);
-  if (!text || options.transport == nullptr) return {};  // a server on loopback meets no other
-  std::vector<port::Endpoint> servers;
-  for (const std::string_view line : split(trim(*text), '\n')) {
-    if (const Result<port::Endpoint> server = parse_server(line)) servers.push_back(*server);
+// A file that cannot be read counts as present, which is the side that stops nobody.
+std::optional<UnconfirmedRestore> read_unconfirmed_restore(port::Disk& disk,
+                                                           const std::string& directory) {
+  if (!port::may_exist(disk, directory + kUnconfirmedFile)) return std::nullopt;
+  UnconfirmedRestore restore;
+  const Result<std::string> text = disk.read_file(directory + kUnconfirmedFile);
+  for (const std::string_view line : split(text ? trim(*text) : "", '\n')) {
+    if (const Result<port::Endpoint> server = parse_server(line))
+      restore.servers.push_back(*server);
   }
-  if (config.force) servers.clear();
-  return servers;
+  if (port::may_exist(disk, directory + kFormerQuorumFile)) {
+    const Result<std::string> server = disk.read_file(directory + kFormerQuorumFile);
+    restore.former_quorum = server && !server->empty() ? *server : "an unknown address";
+  }
+  restore.is_in_use = port::may_exist(disk, directory + kInUseFile);
+  return restore;
+}
+
+Result<> record_former_quorum(port::Disk& disk,
+                              const std::string& directory,
+                              const std::string& server) {
+  return disk.replace_file(directory + kFormerQuorumFile, server, 0600);
+}
+
+Result<> record_restore_in_use(port::Disk& disk, const std::string& directory) {
+  return disk.replace_file(directory + kInUseFile, {}, 0600);
 }
 
 Error restored_cluster_still_runs(std::string_view alive) {
   return fail(Code::kConflict,
-              join({"the cluster of the restored backup still runs: the server at ", alive,
-                    " has a quorum, and this one would stop it. To replace that cluster, stop its "
-                    "servers or add --force; to rehearse, add --bind-address 127.0.0.1"}));
+              join({"the cluster of the restored backup was found running: the server at ", alive,
+                    " has a quorum, or had one since the restore. To replace that cluster, start "
+                    "this server with --force; to rehearse, move its store away and restore with "
+                    "--rehearsal"}));
 }
 
 }  // namespace coracle::cluster

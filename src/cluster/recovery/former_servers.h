@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A restored server fences the servers of the backup and takes over their agents. If they still
-// work, the restore is probably a rehearsal or a mistake, so its first start on a network asks
-// them. Until then, store/unconfirmed-restore lists their API addresses, one a line.
+// A restored server fences the servers of the backup and takes over their agents. Without --force
+// it must not do that to a cluster that has a quorum, then or later (restore_guard.h). These files
+// in the store's directory hold what it knows, until --force removes them:
+//
+//   unconfirmed-restore  the API addresses of the backup's servers, one a line
+//   former-quorum        the address of one that had a quorum; from then on none is fenced
+//   restore-in-use       empty: the restored cluster has other nodes, or has run for a day
 #pragma once
 
 #include <optional>
@@ -24,9 +28,19 @@ Result<std::vector<port::Endpoint>> record_former_servers(port::Disk& disk,
                                                           const store::Vault& vault);
 Result<> confirm_restore(port::Disk& disk, const std::string& directory);
 
-// Before the store is opened. Unset: no restore waits for confirmation. Empty with --force.
-std::optional<std::vector<port::Endpoint>> servers_to_probe_for_restore(
-    port::Disk& disk, const Config& config, const store::StoreOptions& options);
+struct UnconfirmedRestore {
+  std::vector<port::Endpoint> servers;
+  std::string former_quorum;  // empty: none was seen
+  bool is_in_use = false;
+};
+// Nothing if the store was not restored, or was restored with --force.
+std::optional<UnconfirmedRestore> read_unconfirmed_restore(port::Disk& disk,
+                                                           const std::string& directory);
+Result<> record_former_quorum(port::Disk& disk,
+                              const std::string& directory,
+                              const std::string& server);
+Result<> record_restore_in_use(port::Disk& disk, const std::string& directory);
+
 Error restored_cluster_still_runs(std::string_view alive);  // That server has a quorum.
 
 }  // namespace coracle::cluster

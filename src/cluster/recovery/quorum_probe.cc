@@ -16,14 +16,16 @@ constexpr Duration kProbeTimeout = seconds(5);
 Result<> QuorumProbe::start(const std::vector<port::Endpoint>& servers,
                             const Identity& identity,
                             Completion<std::string> done) {
-  ASSERT(targets_.empty());
+  ASSERT(pending_ == 0);
+  targets_.clear();
+  unready_.clear();
   if (servers.empty()) {
     done.complete({});
     return {};
   }
   for (const port::Endpoint& server : servers) {
     Target& target = *targets_.emplace_back(std::make_unique<Target>(host_));
-    target.address = endpoint_text(server);
+    target.server = server;
     TRY(target.read.connect(server, api_server_tls(identity.ca_bundle, identity.admin)));
     TRY(target.readiness.connect(server, api_server_tls(identity.ca_bundle)));
   }
@@ -51,14 +53,19 @@ void QuorumProbe::send(ApiCall& call, std::string path, std::string query, int& 
 std::string QuorumProbe::with_quorum() const {
   for (const auto& target : targets_) {
     const int read = target->read_status;
-    if (read == 200 || (read == 401 && target->readiness_status == 200)) return target->address;
+    if (read == 200 || (read == 401 && target->readiness_status == 200))
+      return endpoint_text(target->server);
   }
   return {};
 }
 
 void QuorumProbe::on_alarm(port::Timer&) {
   std::string address = with_quorum();
+  for (const auto& target : targets_) {
+    if (target->readiness_status >= 500) unready_.push_back(target->server.host);
+  }
   targets_.clear();
+  pending_ = 0;
   done_.complete(std::move(address));
 }
 

@@ -20,11 +20,13 @@ class QuorumProbe final : port::Alarm {
   Result<> start(const std::vector<port::Endpoint>& servers,
                  const Identity& identity,
                  Completion<std::string> done);
+  // The hosts that have answered the last probe, and are not ready.
+  const std::vector<std::string>& unready() const { return unready_; }
 
  private:
   struct Target {
     explicit Target(Host host) : read(host), readiness(host) {}
-    std::string address;
+    port::Endpoint server;
     ApiCall read;
     ApiCall readiness;
     int read_status = 0;
@@ -38,6 +40,7 @@ class QuorumProbe final : port::Alarm {
   Host host_;
   std::unique_ptr<port::Timer> timer_;
   std::vector<std::unique_ptr<Target>> targets_;
+  std::vector<std::string> unready_;
   size_t pending_ = 0;
   Completion<std::string> done_;
 };

@@ -12,6 +12,9 @@
 #include "cluster/recovery/cluster_reset.h"
 #include "cluster/recovery/former_servers.h"
 #include "cluster/recovery/member_file.h"
+#include "cluster/recovery/rehearsal.h"
+#include "cluster/recovery/revocation_file.h"
+#include "cluster/recovery/revocation_merge.h"
 #include "cluster/search/former_cluster.h"
 #include "cluster/startup/node_name.h"
 #include "store/backup/backup.h"
@@ -23,6 +26,13 @@ namespace {
 constexpr std::string_view kLacks =
     "this backup was written by an older version: it lacks the CAs, the service account key and "
     "the networks\n";
+
+constexpr const char* kNextSteps =
+    "start the server; other servers must move their store away and join again\nif a lost server "
+    "may be compromised, run `coracle certificate rotate-ca`\n";
+constexpr std::string_view kRehearsalReport =
+    "this is a rehearsal: start the server, which will run with its Pods cut off from every "
+    "network, and serve the API at 127.0.0.1\n";
 
 std::string secrets_key_path(const Config& config) {
   return config.secrets_key.empty() ? config.data_dir + kSecretsKeyFile : config.secrets_key;
@@ -75,7 +85,18 @@ std::string effect_on(std::vector<port::Endpoint> servers, port::Links& links, b
     former_servers += join({former_servers.empty() ? "" : ", ", endpoint_text(server)});
   if (former_servers.empty()) return {};
   return join({"once started, this server stops the former servers (", former_servers, ")",
-               force ? "" : "; while they have a quorum, it starts only with --force", "\n"});
+               force ? "" : " that have no quorum; if they have one, it runs only with --force",
+               "\n"});
+}
+
+std::string revocations_report(const RevocationMerge& merged) {
+  if (merged.lists == 0)
+    return "no list of revocations was found, so credentials that were revoked after the backup "
+           "are valid again; to keep them revoked, restore again with a former server's "
+           "revocations.json in the data directory\n";
+  if (merged.changed == 0) return "no revocation is known that the backup lacks\n";
+  return join({"kept the later revocations of ", std::to_string(merged.changed),
+               " users, nodes or join tokens\n"});
 }
 
 // Everything but the store. Returns the lines of the report about that.
@@ -101,7 +122,8 @@ Result<std::string> restore_by_way_of(const std::string& staging,
                                       Host host,
                                       const Config& config,
                                       const store::Member& self,
-                                      store::BackupFile& backup) {
+                                      store::BackupFile& backup,
+                                      std::span<const std::string> revocations) {
   port::Disk& disk = host.disk();
   const store::Vault given = TRY(load_backup_keys(host, config));
   const std::optional<ClusterFiles> files = TRY(cluster_files_of(backup, given));
@@ -116,6 +138,9 @@ Result<std::string> restore_by_way_of(const std::string& staging,
   options.self = self;
   const auto report = backup.restore(options, vault, disk, recovery_options(host, config.data_dir));
   if (!report) return backup.lacked_key() ? wrong_key(given) : report.error();
+  const RevocationMerge merged =
+      TRY(merge_revocations(host, options.directory, vault, revocations));
+  if (config.rehearsal) TRY(mark_as_rehearsal(disk, options.directory));
   const auto former = TRY(record_former_servers(disk, options.directory, vault));
   if (config.force) TRY(confirm_restore(disk, options.directory));
   const std::string keys = TRY(install_keys(disk, config.data_dir, files, vault.text()));
@@ -128,10 +153,9 @@ Result<std::string> restore_by_way_of(const std::string& staging,
   TRY(disk.sync_directory(config.data_dir));
   return join({"restored into ", directory, ": ",
                summary(report->objects, backup.last_version(), backup.created()), "\n", keys,
-               effect_on(former, host.links(), config.force),
-               "start the server; other servers must move their store away and join "
-               "again\ncredentials that were revoked after the backup are valid again; if a lost "
-               "server may be compromised, run `coracle certificate rotate-ca`\n"});
+               revocations_report(merged),
+               config.rehearsal ? std::string(kRehearsalReport)
+                                : effect_on(former, host.links(), config.force) + kNextSteps});
 }
 
 }  // namespace
@@ -155,13 +179,17 @@ Result<> check_no_store(port::Disk& disk, const Config& config) {
 Result<std::string> restore_cluster(Host host,
                                     const Config& config,
                                     const store::Member& self,
-                                    const std::string& backup_path) {
+                                    const std::string& backup_path,
+                                    std::span<const std::string> revocations) {
   port::Disk& disk = host.disk();
+  TRY(check_rehearsal_options(config));
   TRY(check_no_store(disk, config));
+  std::vector<std::string> known = TRY(read_revocation_files(disk, config.data_dir));
+  known.insert(known.end(), revocations.begin(), revocations.end());
   store::BackupFile backup = TRY(store::BackupFile::open(disk, backup_path));
   const std::string staging = config.data_dir + "/restoring";
   TRY(disk.remove_tree(staging));
-  Result<std::string> report = restore_by_way_of(staging, host, config, self, backup);
+  Result<std::string> report = restore_by_way_of(staging, host, config, self, backup, known);
   static_cast<void>(disk.remove_tree(staging));
   return report;
 }

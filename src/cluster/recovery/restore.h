@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "base/result.h"
@@ -21,10 +22,15 @@ Result<> check_no_store(port::Disk& disk, const Config& config);
 
 // The store is built in a directory of its own and renamed last, so that after an error or a power
 // cut there is no store and the command can be repeated.
+//
+// It keeps the revocations of the data directory's revocations.json, and those of `revocations`,
+// which are further texts of current_revocations(). With Config::rehearsal, the store stays a
+// rehearsal.
 Result<std::string> restore_cluster(Host host,
                                     const Config& config,
                                     const store::Member& self,
-                                    const std::string& backup_path);
+                                    const std::string& backup_path,
+                                    std::span<const std::string> revocations = {});
 
 struct VerifiedBackup {
   uint64_t objects = 0;

@@ -9,6 +9,7 @@
 #include "cluster/network_files.h"
 #include "cluster/offsite/s3_options.h"
 #include "cluster/oidc/oidc_options.h"
+#include "cluster/recovery/rehearsal.h"
 #include "cluster/startup/admin_kubeconfig.h"
 #include "cluster/startup/node_name.h"
 #include "config/node_taints.h"
@@ -120,6 +121,7 @@ Result<> resolve_startup_options(std::string_view command, Config& config, port:
     if (!outcome) config.skipped.push_back(outcome.error().message);
   };
   TRY(resolve_role(command, config, disk));
+  TRY(resolve_rehearsal(config, disk));
   TRY(node_taints_json(config.node_taint));
   TRY(kubeconfig_mode(config));
   const bool is_first_start =

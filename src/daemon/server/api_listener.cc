@@ -42,7 +42,8 @@ ApiListener::ApiListener(ServerState& state, ControlPlane& control_plane)
 Result<> ApiListener::listen() {
   for (const Ip& address : state_.layout().listen_addresses)
     TRY(http_.listen(state_.platform.network(), {address.text(), state_.layout().port}));
-  return {};
+  return state_.platform.listen_on_host(
+      http_, {state_.layout().bind_address.text(), state_.layout().port});
 }
 
 }  // namespace coracle::daemon

@@ -41,6 +41,8 @@ bool PeerSide::is_connected(raft::NodeId member) const {
 
 void PeerSide::close() {
   former_cluster_ = nullptr;
+  is_closed_ = true;
+  guard_.reset();
   if (membership_ == nullptr) return;
   membership_->unlisten(*this);
   membership_->forget(*this);

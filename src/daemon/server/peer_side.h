@@ -9,6 +9,7 @@
 #include "base/backoff.h"
 #include "cluster/beacon.h"
 #include "cluster/identity.h"
+#include "cluster/recovery/restore_guard.h"
 #include "cluster/search/former_cluster.h"
 #include "cluster/time/cluster_time.h"
 #include "config/layout.h"
@@ -47,6 +48,7 @@ class PeerSide final : public cluster::ClockReportSender,
     if (beacon_ != nullptr) beacon_->use_responder(responder);
   }
   void report_callers_to(cluster::FormerClusterWatch* watch) { former_cluster_ = watch; }
+  void use_guard(std::unique_ptr<cluster::RestoreGuard> guard) { guard_ = std::move(guard); }
   void close();  // before the store goes
   void probe() override {
     if (peers_ != nullptr) peers_->probe();
@@ -65,6 +67,9 @@ class PeerSide final : public cluster::ClockReportSender,
   void on_clock_report(raft::NodeId member, std::string_view report) override {
     time_.on_report(member, report);
   }
+  bool may_connect(const std::string& host, bool is_former_member) override {
+    return !is_closed_ && (guard_ == nullptr || guard_->may_connect(host, is_former_member));
+  }
   void on_refused_caller(const std::string& host) override;
   void on_unknown_member(const std::string& host) override;
   void on_standing() override;
@@ -81,6 +86,8 @@ class PeerSide final : public cluster::ClockReportSender,
   std::unique_ptr<peer::Peers> peers_;
   store::Membership* membership_ = nullptr;
   cluster::FormerClusterWatch* former_cluster_ = nullptr;
+  std::unique_ptr<cluster::RestoreGuard> guard_;
+  bool is_closed_ = false;
   bool telling_ = false;
   std::unique_ptr<port::Timer> timer_;
   std::unique_ptr<cluster::Beacon> beacon_;

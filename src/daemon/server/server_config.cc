@@ -96,6 +96,7 @@ Result<Config> ServerConfig::try_settings(const cluster::SettingValues& values) 
       TRY(cluster::with_settings(TRY(cluster::with_settings(config_, own_settings_)), values));
   // The later of two options that exclude each other has been stored beside the earlier.
   if (config.load_balancer == "none") config.load_balancer_pool.clear();
+  if (config.rehearsal) config.api_vip.clear();
   TRY(ServerSettings::of(config));
   Layout layout = layout_;
   TRY(replace_api_vip(config, layout));

@@ -12,6 +12,7 @@ ServerMonitors::ServerMonitors(ServerState& state, api::Client& client, cluster:
                      [&state](Error error) { state.inputs.post(std::move(error)); }}),
       store_failure_({state.platform, state.store->membership(), state.identity, state.options(),
                       state.inputs}),
+      revocations_(state.platform, *state.store, state.options().data_dir),
       search_responder_(
           state.store->membership(), *state.store, state.identity, state.layout().port),
       former_cluster_({state.platform, state.platform.datagrams(), state.store->membership(),

@@ -5,6 +5,7 @@
 
 #include <memory>
 
+#include "cluster/recovery/revocation_file.h"
 #include "cluster/recovery/store_mending.h"
 #include "cluster/report/node_condition.h"
 #include "cluster/report/quarantine_report.h"
@@ -33,6 +34,7 @@ class ServerMonitors final : cluster::SettingsKeeper::Listener {
   ServerState& state_;
   cluster::StoreMending store_damage_;
   StoreFailureWatch store_failure_;
+  cluster::RevocationFile revocations_;
   cluster::SearchResponder search_responder_;
   cluster::FormerClusterWatch former_cluster_;
   std::unique_ptr<cluster::NodeWarnings> skipped_keys_;

@@ -55,7 +55,7 @@ Result<Input> ServerStartup::perform(Effect effect) {
     case Effect::kJoin:
       return join_cluster();
     case Effect::kRecover:
-      return confirm_restore();
+      return probe_for_restore();
     case Effect::kOpenStore:
       return open_store();
     case Effect::kRejoin:
@@ -150,9 +150,14 @@ Result<Input> ServerStartup::prepare_store() {
   state_.vault = store::Vault(
       {config_.data_dir + cluster::kSecretsKeyFile, state_.identity.service_account_key},
       platform_.disk(), platform_.random());
-  if (config_.cluster_reset ||
-      cluster::servers_to_probe_for_restore(platform_.disk(), config_, options))
-    return Input::kNeedsRecovery;
+  // A server on loopback meets no other.
+  if (options.transport != nullptr)
+    restore_ = cluster::read_unconfirmed_restore(platform_.disk(), options.directory);
+  if (restore_ && config_.force) {
+    TRY(cluster::confirm_restore(platform_.disk(), options.directory));
+    restore_.reset();
+  }
+  if (config_.cluster_reset || (restore_ && !restore_->is_in_use)) return Input::kNeedsRecovery;
   return reset_if_asked({});  // A start without the flag lets it act again.
 }
 
@@ -171,17 +176,17 @@ Result<> ServerStartup::load_identity() {
   return {};
 }
 
-Result<Input> ServerStartup::confirm_restore() {
-  const auto servers =
-      cluster::servers_to_probe_for_restore(platform_.disk(), config_, state_.store_options);
-  if (!servers) return probe_for_reset();
+Result<Input> ServerStartup::probe_for_restore() {
+  if (!restore_ || restore_->is_in_use) return probe_for_reset();
+  if (!restore_->former_quorum.empty())
+    return cluster::restored_cluster_still_runs(restore_->former_quorum);
   const auto on_probed = [this](const std::string& alive) {
-    const Result<> confirmed =
-        alive.empty() ? cluster::confirm_restore(platform_.disk(), state_.store_options.directory)
-                      : cluster::restored_cluster_still_runs(alive);
-    state_.inputs.post(confirmed ? probe_for_reset() : confirmed.error());
+    if (alive.empty()) return state_.inputs.post(probe_for_reset());
+    const Result<> recorded =
+        cluster::record_former_quorum(platform_.disk(), state_.store_options.directory, alive);
+    state_.inputs.post(recorded ? cluster::restored_cluster_still_runs(alive) : recorded.error());
   };
-  TRY(probe_.start(*servers, state_.identity, on_probed));
+  TRY(probe_.start(restore_->servers, state_.identity, on_probed));
   return Input::kNone;
 }
 
@@ -242,12 +247,21 @@ Result<> ServerStartup::connect_store() {
   TRY(cluster::check_same_cluster(config_, state_.identity));
   TRY(cluster::check_wish_to_join(store, platform_.disk(), config_));
   state_.time->start_as_server(store, *state_.peers);
+  if (restore_ && !state_.store_options.joining) guard_restore(*restore_);
   TRY(state_.peers->open(store.membership(), state_.identity, state_.identity_options));
   const Networks assumed = state_.layout().node_cidr;
   state_.config.find_pod_range(store);
   if (state_.layout().node_cidr == assumed || !is_loopback(state_.layout().bind_address)) return {};
   TRY(state_.config.follow_gateway(platform_));
   return load_identity();
+}
+
+void ServerStartup::guard_restore(const cluster::UnconfirmedRestore& restore) {
+  state_.peers->use_guard(std::make_unique<cluster::RestoreGuard>(
+      cluster::RestoreGuard::Context{platform_, state_.store->membership(), state_.identity,
+                                     state_.store_options.directory, state_.node_name(),
+                                     state_.layout().port},
+      restore, [&inputs = state_.inputs](Error error) { inputs.post(std::move(error)); }));
 }
 
 Result<Input> ServerStartup::rejoin() {

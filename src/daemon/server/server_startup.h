@@ -8,6 +8,7 @@
 
 #include "cluster/join/server_rejoin.h"
 #include "cluster/join/token_join.h"
+#include "cluster/recovery/data_format.h"
 #include "cluster/recovery/key_repair.h"
 #include "cluster/recovery/quorum_probe.h"
 #include "cluster/search/cluster_search.h"
@@ -31,12 +32,13 @@ class ServerStartup final : cluster::ClusterSearch::Listener, port::Alarm {
   Result<Input> join_cluster();
   Result<Input> prepare_store();
   Result<> load_identity();
-  Result<Input> confirm_restore();
+  Result<Input> probe_for_restore();
   Result<Input> probe_for_reset();
   Result<Input> reset_if_asked(const std::string& alive);
   Result<> open_store_files();
   Result<Input> open_store();
   Result<> connect_store();
+  void guard_restore(const cluster::UnconfirmedRestore& restore);
   Result<Input> rejoin();
   Result<Input> prepare_replacement();
   Result<Input> await_state();
@@ -50,6 +52,7 @@ class ServerStartup final : cluster::ClusterSearch::Listener, port::Alarm {
   Platform& platform_;
   Config& config_;
   cluster::DataFormat format_ = cluster::DataFormat::kUnrecorded;
+  std::optional<cluster::UnconfirmedRestore> restore_;
   std::optional<Error> damage_;  // of the store that is replaced
   std::unique_ptr<StandaloneNode> standalone_;
   cluster::ClusterSearch search_;

@@ -100,14 +100,16 @@ refuses "cannot decrypt the backup: the Secrets encryption key is not in" on10 b
 refuses --secrets-key on10 restore "$WORK/h10/state.backup"
 contains restore "$(on10 restore "$WORK/h10/state.backup" --secrets-key "$WORK/h10/secrets.key")" "restored the CAs"
 
-# The former servers regain a quorum after the restored one has started, and do not know its address. It finds them.
+# The former servers regain a quorum after the restored one has started, and do not know its address. With --force it finds them.
 stop_daemon 6
 start_server 10
 eventually 20 is_ready 10
 stop_daemon 10
 for n in 6 7; do start_server "$n"; done
 eventually 20 is_ready 7
-start_server 10
+# shellcheck disable=SC2046
+refuses "has a quorum" host 10 timeout 60 "$CORACLE" server $(common_options 10)
+start_server 10 --force
 eventually 20 is_ready 10
 for n in 6 7; do eventually 20 said "$n" "this server is a former member"; eventually 20 daemon_gone "$n"; done
 equal Secret "$(ks 10 get secret password -o 'jsonpath={.data.a}' | base64 -d)" secret

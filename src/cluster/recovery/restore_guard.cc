@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/recovery/restore_guard.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/ip.h"
+#include "base/log.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+// Longer than servers that boot together need for an election, also on slow cards.
+constexpr Duration kWithoutQuorumFor = seconds(15);
+constexpr Duration kProbePause = seconds(2);
+constexpr Duration kReminderPause = minutes(10);
+constexpr Duration kInUseAfter = minutes(24 * 60);
+constexpr size_t kCandidatesMax = 32;
+
+}  // namespace
+
+RestoreGuard::RestoreGuard(Context context,
+                           const UnconfirmedRestore& restore,
+                           Completion<Error> on_stop)
+    : context_(std::move(context)),
+      on_stop_(std::move(on_stop)),
+      has_seen_quorum_(!restore.former_quorum.empty()),
+      is_in_use_(restore.is_in_use),
+      started_(context_.host.clock().now()),
+      next_probe_(started_),
+      probe_(context_.host),
+      timer_(context_.host.clock().timer(*this)) {
+  for (const port::Endpoint& server : restore.servers)
+    candidates_.push_back({server});
+  context_.membership.listen(*this);
+}
+
+RestoreGuard::~RestoreGuard() {
+  context_.membership.unlisten(*this);
+}
+
+bool RestoreGuard::is_member(const std::string& host) const {
+  return std::ranges::any_of(context_.membership.members(), [&host](const store::Member& member) {
+    return std::ranges::any_of(member.addresses,
+                               [&host](const std::string& each) { return host_of(each) == host; });
+  });
+}
+
+// Once there are other members, an unknown caller may be one of them with a new address.
+bool RestoreGuard::may_connect(const std::string& host, bool is_former) {
+  if (is_member(host)) return true;
+  const auto known = std::ranges::find_if(
+      candidates_, [&host](const Candidate& each) { return each.server.host == host; });
+  const bool is_listed = is_former || (known != candidates_.end() && known->is_listed);
+  if (!is_listed && context_.membership.members().size() > 1) return true;
+  if (known == candidates_.end()) {
+    const auto caller = std::ranges::find(candidates_, false, &Candidate::is_listed);
+    if (candidates_.size() >= kCandidatesMax && caller != candidates_.end())
+      candidates_.erase(caller);
+    candidates_.push_back({{host, context_.api_port}, is_listed});
+  } else if (known->may_be_fenced && !has_seen_quorum_) {
+    return true;
+  }
+  if (!is_probing_ && !timer_->armed()) timer_->arm(next_probe_);
+  return false;
+}
+
+void RestoreGuard::on_standing() {
+  if (context_.membership.members().size() > 1) note_in_use();
+}
+
+void RestoreGuard::on_node_alive(std::string_view node) {
+  if (node != context_.node_name || context_.host.clock().now() - started_ >= kInUseAfter)
+    note_in_use();
+}
+
+void RestoreGuard::note_in_use() {
+  if (std::exchange(is_in_use_, true)) return;
+  const auto write = [&disk = context_.host.disk(), directory = context_.directory] {
+    return record_restore_in_use(disk, directory);
+  };
+  const auto report = [](const Result<>& written) {
+    if (!written)
+      LOG(kWarn, "cluster: cannot record that the restored cluster is in use",
+          kv("error", written.error().message));
+  };
+  context_.host.queue(port::QueueName::kNodeState)
+      .submit(port::make_job(port::IfCancelled::kRun, write, report));
+}
+
+void RestoreGuard::on_alarm(port::Timer&) {
+  std::vector<port::Endpoint> servers;
+  for (const Candidate& each : candidates_) {
+    if (!is_member(each.server.host) &&
+        (each.is_listed || context_.membership.members().size() == 1))
+      servers.push_back(each.server);
+  }
+  is_probing_ = true;
+  if (!probe_.start(servers, context_.identity, [this](const std::string& at) { on_probed(at); }))
+    on_probed({});
+}
+
+void RestoreGuard::on_probed(const std::string& with_quorum) {
+  const Mono now = context_.host.clock().now();
+  is_probing_ = false;
+  if (!with_quorum.empty()) on_former_quorum(with_quorum);
+  next_probe_ = now + (has_seen_quorum_ ? kReminderPause : kProbePause);
+  for (Candidate& each : candidates_) {
+    const bool is_unready = std::ranges::count(probe_.unready(), each.server.host) > 0;
+    each.unready_since =
+        is_unready ? std::optional(each.unready_since.value_or(now)) : std::nullopt;
+    each.may_be_fenced = now - each.unready_since.value_or(now) >= kWithoutQuorumFor;
+  }
+  // The evidence must stay fresh for as long as it admits a connection.
+  if (!probe_.unready().empty()) timer_->arm(next_probe_);
+}
+
+void RestoreGuard::on_former_quorum(const std::string& server) {
+  if (is_in_use_)
+    LOG(kError,
+        "cluster: the servers from before the restore run as a second cluster; switch them off, or "
+        "restart this server with --force to stop them",
+        kv("server", server));
+  if (std::exchange(has_seen_quorum_, true)) return;
+  const auto write = [&disk = context_.host.disk(), directory = context_.directory, server] {
+    return record_former_quorum(disk, directory, server);
+  };
+  const auto stop = [this, server](const Result<>&) {
+    if (!is_in_use_) on_stop_.complete(restored_cluster_still_runs(server));
+  };
+  context_.host.queue(port::QueueName::kNodeState)
+      .submit(writes_, port::make_job(port::IfCancelled::kRun, write, stop));
+}
+
+}  // namespace coracle::cluster
