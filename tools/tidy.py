@@ -41,7 +41,6 @@ FALSE_REPORTS = [
     # When TRY returns from an initializer, it destroys the variable that was never constructed.
     ("core.UndefinedBinaryOperatorResult", "src/controllers/node_ttl.cc", "src/api/object.h"),
     ("core.UndefinedBinaryOperatorResult", "src/cluster/join/server_join.cc", "src/base/result.h"),
-    ("core.UndefinedBinaryOperatorResult", "src/cluster/recovery/rollback_copy.cc", "src/base/result.h"),
     ("core.UndefinedBinaryOperatorResult", "src/nodeapi/volume/staging.cc", "src/base/result.h"),
 ]
 

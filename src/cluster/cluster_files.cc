@@ -131,4 +131,14 @@ Result<bool> install_cluster_files(port::Disk& disk,
   return replaced;
 }
 
+Result<std::unique_ptr<store::SnapshotSource>> open_backup(store::Store& store,
+                                                           const store::Vault& vault,
+                                                           Result<ClusterFiles> files) {
+  std::unique_ptr<store::SnapshotSource> source = TRY(store.backup());
+  if (vault.lacks_keys()) return source;
+  if (!files) return std::move(files).error();
+  files->sealing_secret = vault.sealing().secret;
+  return store::with_attachment(std::move(source), encode(*files), vault);
+}
+
 }  // namespace coracle::cluster

@@ -10,6 +10,7 @@
 #include "base/result.h"
 #include "config/config.h"
 #include "port/disk.h"
+#include "store/backup/backup.h"
 #include "store/disk/vault.h"
 
 namespace coracle::cluster {
@@ -39,5 +40,10 @@ Result<bool> install_key_file(port::Disk& disk,
                               const std::string& data_dir,
                               const std::string& name,
                               std::string_view contents);
+
+// The store's backup with these files. Without a key that could encrypt them, they are left out.
+Result<std::unique_ptr<store::SnapshotSource>> open_backup(store::Store& store,
+                                                           const store::Vault& vault,
+                                                           Result<ClusterFiles> files);
 
 }  // namespace coracle::cluster

@@ -40,6 +40,10 @@ std::string_view short_commit(std::string_view commit) {
   return commit.substr(0, 8);
 }
 
+std::string build_name() {
+  return join({&kRelease.version[0], "+", short_commit(kSource.commit)});
+}
+
 Result<> check_release(bool server, std::string_view version, bool returns) {
   const uint64_t newer_max = server ? 1 : 0;
   const uint64_t older_max = server ? uint64_t{returns} : 3;

@@ -31,6 +31,10 @@ extern const Source kSource;
 // sign is SemVer's build metadata, which kubectl and Helm ignore when they compare versions.
 std::string kubernetes_version(std::string_view release, std::string_view commit);
 
+// The release and its commit: "0.2.0+1a2b3c4d". Builds between two releases differ only in the
+// latter.
+std::string build_name();
+
 std::string_view short_commit(std::string_view commit);
 
 // Servers are upgraded one by one, so one that joins may be a minor release newer. It may be one

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "cluster/cluster_files.h"
+#include "cluster/recovery/revocations.h"
 #include "cluster/settings/settings.h"
 #include "json/tree.h"
 #include "port/jobs.h"
@@ -22,6 +23,8 @@ constexpr Duration kRetryAfter = minutes(10);
 // One sync of a whole large file would stall the syncs of the log on the same disk.
 constexpr uint64_t kSyncEveryBytes = 4 * 1024 * 1024;
 constexpr std::string_view kStreamPath = "-";
+constexpr std::string_view kRevocationPath = "+";
+constexpr Duration kRevocationDelay = seconds(2);  // One command may revoke several things.
 
 constinit metrics::Family last_backup({metrics::Endpoint::kServer, metrics::Type::kGauge,
                                        "coracle_backup_last_success_timestamp_seconds",
@@ -72,7 +75,7 @@ struct BackupDesk::Run {
   uint64_t token = 0;
   std::string path;
   std::string data_dir;
-  std::optional<BackupSchedule> schedule;  // of a scheduled backup: it chooses the path
+  std::optional<BackupSchedule> schedule;  // unless a command asked for it; it chooses the path
   Wall began;
   uint64_t cluster = 0;
   uint64_t expected_bytes = 0;
@@ -145,11 +148,15 @@ BackupDesk::~BackupDesk() {
 void BackupDesk::open(Parts parts) {
   const Parts& own = parts_.emplace(std::move(parts));
   timer_ = own.clock.timer(*this);
+  revocation_timer_ = own.clock.timer(*this);
   own.store.subscribe(*this);
   follow_settings();
 }
 
 void BackupDesk::on_change(const api::Change& change) {
+  if (parts_ && cluster::is_new_revocation(change, parts_->clock.trusted()) &&
+      !revocation_timer_->armed())
+    revocation_timer_->arm(parts_->clock.now() + kRevocationDelay);
   if (parts_ && parts_->config.backup_interval.empty() &&
       cluster::is_settings_record(*change.after))
     follow_settings();
@@ -202,6 +209,7 @@ void BackupDesk::close() {
   }
   cluster_interval_.reset();
   timer_.reset();
+  revocation_timer_.reset();
   stream_.reset();
   parts_.reset();
 }
@@ -257,11 +265,20 @@ std::string BackupDesk::schedule_json() const {
 
 // While a scheduled backup is queued, the timer is its deadline: a disk that hangs returns no
 // error.
-void BackupDesk::on_alarm(port::Timer&) {
+void BackupDesk::on_alarm(port::Timer& timer) {
+  if (&timer == revocation_timer_.get()) return back_up_revocations();
   if (std::ranges::any_of(queue_, [](const Request& each) { return each.path.empty(); }))
     return report_failure(fail(Code::kTimeout, "it has not finished within 10 minutes"));
   timer_->arm(parts_->clock.now() + kRetryAfter);
   enqueue({});
+}
+
+// One that has begun may lack the last revocation, but one that waits will have it.
+void BackupDesk::back_up_revocations() {
+  const bool waits = !queue_.empty() &&
+                     std::any_of(queue_.begin() + 1, queue_.end(),
+                                 [](const Request& each) { return each.path == kRevocationPath; });
+  if (!waits) enqueue({0, std::string(kRevocationPath)});
 }
 
 void BackupDesk::report_failure(const Error& error) {
@@ -304,6 +321,10 @@ void BackupDesk::begin(const Result<>& confirmed, Result<cluster::ClusterFiles> 
     return start_next();
   }
   if (run->path.empty()) run->schedule = schedule_;
+  if (run->path == kRevocationPath) {
+    run->path.clear();
+    run->schedule = BackupSchedule::after_revocations(parts_->config, parts_->node_name);
+  }
   if (run->path == kStreamPath) stream_.reset();
   if (!confirmed)
     run->notes =
@@ -324,16 +345,11 @@ Result<> BackupDesk::open_source(Run& run, Result<cluster::ClusterFiles> files) 
   run.began = parts_->clock.wall();
   run.cluster = parts_->store.membership().cluster();
   run.expected_bytes = parts_->store.figures().database_bytes;
-  run.source = TRY(parts_->store.backup());
-  if (parts_->vault.lacks_keys()) {
+  run.source = TRY(cluster::open_backup(parts_->store, parts_->vault, std::move(files)));
+  if (parts_->vault.lacks_keys())
     run.notes +=
         "the backup lacks the CAs and signing keys: secrets.key, which encrypts them, does not "
         "exist yet\n";
-    return {};
-  }
-  if (!files) return std::move(files).error();
-  files->sealing_secret = parts_->vault.sealing().secret;
-  run.source = store::with_attachment(std::move(run.source), encode(*files), parts_->vault);
   return {};
 }
 
@@ -360,6 +376,12 @@ void BackupDesk::end(Run& run, Result<> result) {
   if (!run.schedule || !parts_) {
     control_.answer(run.token, result ? Result<std::string>(join({wrote, "\n", run.notes}))
                                       : std::move(result).error());
+  } else if (!run.schedule->is_periodic()) {
+    if (result)
+      LOG(kInfo, "daemon: backup written after a revocation", kv("file", run.path));
+    else
+      LOG(kError, "daemon: the backup after a revocation failed",
+          kv("error", result.error().message));
   } else if (result) {
     LOG(kInfo, "daemon: scheduled backup written", kv("file", run.path), kv("bytes", run.written));
     last_scheduled_.emplace(Written{run.path, run.written, run.began});

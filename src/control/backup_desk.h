@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Answers `coracle backup` and takes the scheduled backups: pulls the store's backup piece by piece
-// and has a job queue write it, so that the loop never waits for the disk. One backup at a time.
-// The file is there whole, or not at all.
+// Answers `coracle backup` and takes the scheduled backups and those after revocations: pulls the
+// store's backup piece by piece and has a job queue write it, so that the loop never waits for the
+// disk. One backup at a time. The file is there whole, or not at all.
 #pragma once
 
 #include <deque>
@@ -50,7 +50,7 @@ class BackupDesk final : port::Alarm, store::ReadWaiter, api::Feed {
  private:
   struct Request {
     uint64_t token = 0;
-    std::string path;  // empty: a scheduled backup; "-": a stream
+    std::string path;  // empty: a scheduled backup; "-": a stream; "+": after a revocation
   };
   using Written = BackupSchedule::Written;
   struct Run;
@@ -60,6 +60,7 @@ class BackupDesk final : port::Alarm, store::ReadWaiter, api::Feed {
   void on_change(const api::Change& change) override;
   void follow_settings();
   void enqueue(Request request);
+  void back_up_revocations();
   void report_failure(const Error& error);
   std::string schedule_line() const;
   std::string schedule_json() const;
@@ -76,6 +77,7 @@ class BackupDesk final : port::Alarm, store::ReadWaiter, api::Feed {
   std::optional<std::string> cluster_interval_;  // that schedule_ was made with
   std::optional<BackupSchedule> schedule_;
   std::unique_ptr<port::Timer> timer_;
+  std::unique_ptr<port::Timer> revocation_timer_;
   std::optional<Result<Written>> last_scheduled_;  // for `coracle status`
   std::deque<Request> queue_;                      // the first one is under way
   std::unique_ptr<BackupStream> stream_;

@@ -47,15 +47,26 @@ std::optional<BackupSchedule> BackupSchedule::of(const Config& config,
   const Result<std::optional<Duration>> interval =
       is_default ? std::optional(cluster::kDefaultBackupInterval) : cluster::parse_ttl(text);
   if (!interval || !interval->has_value()) return std::nullopt;
-  BackupSchedule schedule;
-  schedule.directory_ =
-      config.backup_dir.empty() ? config.data_dir + "/backups" : config.backup_dir;
-  schedule.prefix_ = node_name + "-";
+  BackupSchedule schedule(config, node_name + "-", static_cast<size_t>(config.backup_retention));
   schedule.interval_ = interval->value_or(Duration());
   schedule.is_default_ = is_default;
-  schedule.retention_ = static_cast<size_t>(config.backup_retention);
   return schedule;
 }
+
+BackupSchedule BackupSchedule::after_revocations(const Config& config,
+                                                 const std::string& node_name) {
+  return {config, node_name + "_revocation-", 1};
+}
+
+// More than one, because firmware that falls back and is installed again causes another.
+BackupSchedule BackupSchedule::before_upgrades(const Config& config, const std::string& node_name) {
+  return {config, node_name + "_upgrade-", 3};
+}
+
+BackupSchedule::BackupSchedule(const Config& config, std::string prefix, size_t retention)
+    : directory_(config.backup_dir.empty() ? config.data_dir + "/backups" : config.backup_dir),
+      prefix_(std::move(prefix)),
+      retention_(retention) {}
 
 Result<std::vector<BackupSchedule::Entry>> BackupSchedule::list(port::Disk& disk,
                                                                 std::string_view suffix) const {

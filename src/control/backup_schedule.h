@@ -4,6 +4,9 @@
 // Only the number orders them, so a wrong clock never makes retention delete the newest ones. A
 // backup is deleted only after a newer one is complete. Files with other names are left alone, so
 // several servers can share a directory.
+//
+// Backups that an event causes form series of their own, <node>_<event>-<number>-<time>.backup, so
+// that they and the scheduled ones never push each other out.
 #pragma once
 
 #include <cstdint>
@@ -36,6 +39,10 @@ class BackupSchedule {
                                           const std::string& node_name,
                                           std::string_view cluster_interval = {});
 
+  static BackupSchedule after_revocations(const Config& config, const std::string& node_name);
+  static BackupSchedule before_upgrades(const Config& config, const std::string& node_name);
+  bool is_periodic() const { return interval_.ns > 0; }
+
   // After a backup of this size. Only the default interval grows with it, to limit flash wear.
   Duration interval(uint64_t bytes = 0) const;
   // The last backup, if it is readable and of `cluster`.
@@ -50,6 +57,8 @@ class BackupSchedule {
   Result<> prune(port::Disk& disk, uint64_t cluster) const;
 
  private:
+  BackupSchedule(const Config& config, std::string prefix, size_t retention);
+
   struct Entry {
     uint64_t number = 0;
     std::string path;

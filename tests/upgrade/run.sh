@@ -14,14 +14,16 @@ if [ $# = 1 ] && [ -z "${RELEASE:-}${RELEASED:-}" ]; then
 fi
 [ "$(id -u)" != 0 ] || RELEASED=$("$TOP/tools/released.sh")
 export RELEASED
-names=(a-live-cluster-is-upgraded running-pods-pass-between-releases a-long-name-of-the-release-stays-usable)
-if [ "${RELEASE:-50f4532}" = 50f4532 ]; then
-  names+=(an-agent-of-the-release-keeps-its-labels former-members-of-the-release-are-fenced one-server-is-rolled-back
-    one-of-three-is-rolled-back tunnels-pass-servers-of-the-release running-pods-of-the-release-are-adopted
-    devices-outlast-an-upgrade-and-its-reversal)
-else
-  names+=(an-upgrade-adopts-settings-and-repairs-ranges added-pod-ranges-need-upgraded-nodes)
-fi
+names=(a-live-cluster-is-upgraded one-server-is-rolled-back one-of-three-is-rolled-back)
+case ${RELEASE:-50f4532} in
+  50f4532)
+    names+=(running-pods-pass-between-releases a-long-name-of-the-release-stays-usable an-agent-of-the-release-keeps-its-labels
+      former-members-of-the-release-are-fenced tunnels-pass-servers-of-the-release running-pods-of-the-release-are-adopted
+      devices-outlast-an-upgrade-and-its-reversal) ;;
+  eb61e35f)
+    names+=(running-pods-pass-between-releases a-long-name-of-the-release-stays-usable
+      an-upgrade-adopts-settings-and-repairs-ranges added-pod-ranges-need-upgraded-nodes) ;;
+esac
 [ $# = 1 ] || names=("${@:2}")
 [ "${2:-}" != fixture ] || names=(the-release-writes-the-fixture)
 SUITE=upgrade SERVERS=1 AGENTS='' exec "$TOP/tests/cluster/run.sh" "$1" "${names[@]}"

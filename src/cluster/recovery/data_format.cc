@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/agent_identity.h"
+#include "cluster/recovery/member_file.h"
 #include "cluster/time/saved_time.h"
 #include "config/release.h"
 #include "json/checksum.h"
@@ -37,15 +38,24 @@ Result<DataFormat> read_data_format(port::Disk& disk, const std::string& data_di
   const Result<json::Node> record = text ? json::parse_checked(tree, *text) : text.error();
   const int64_t format = record ? (*record)["format"].integer() : 0;
   if (format < kDataFormat) return DataFormat::kUnrecorded;
-  if (format == kDataFormat)
-    return was_rolled_back(disk, data_dir) ? DataFormat::kOlder : DataFormat::kCurrent;
+  if (format == kDataFormat) {
+    const bool is_own = (*record)["build"].string() == build_name();
+    return is_own && !was_rolled_back(disk, data_dir) ? DataFormat::kCurrent : DataFormat::kOlder;
+  }
   return fail(Code::kUnsupportedMediaType,
-              join({data_dir, " has data format ", std::to_string(format), " of Coracle ",
+              join({path, " has data format ", std::to_string(format), " of Coracle ",
                     (*record)["release"].string("(unknown)"), ", but Coracle ", kRelease.version,
                     " reads formats up to ", std::to_string(kDataFormat),
-                    "; install the newer release again, or go back to the data of before the "
-                    "upgrade: `sh ",
-                    data_dir, "/rollback/restore.sh`"}));
+                    "; install the newer release again, or remove that file, move the store away "
+                    "and `coracle restore` the backup of before the upgrade, in ",
+                    data_dir, "/backups"}));
+}
+
+// Older releases leave format.json alone after a roll-back, but write member.json without a build.
+bool was_upgraded(port::Disk& disk, const std::string& data_dir, DataFormat format) {
+  if (format == DataFormat::kOlder) return true;
+  const std::optional<MemberFile> member = read_member_file(disk, data_dir);
+  return member && member->build != build_name();
 }
 
 void record_data_format(port::Disk& disk, const std::string& data_dir) {
@@ -53,6 +63,7 @@ void record_data_format(port::Disk& disk, const std::string& data_dir) {
   const json::Node record = tree.make_object();
   record.set("format", kDataFormat);
   record.set("release", std::string_view(kRelease.version));
+  record.set("build", build_name());
   const Result<> saved =
       disk.replace_file(join({data_dir, kFormatFile}), json::write_checked(record), 0600);
   if (!saved)

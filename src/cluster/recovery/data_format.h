@@ -15,11 +15,14 @@ inline constexpr std::string_view kFormatFile = "/format.json";
 enum class DataFormat : uint8_t {
   kCurrent,
   kUnrecorded,  // a new directory, or a damaged record
-  kOlder,       // release 0.1.0 has run on it last
+  kOlder,       // another release or build has recorded it, or release 0.1.0 has run on it last
 };
 
 // Changes nothing. Fails if a later release has used the directory.
 Result<DataFormat> read_data_format(port::Disk& disk, const std::string& data_dir);
+// Whether another build has run last on a server's data, for which read_data_format() gave
+// `format`.
+bool was_upgraded(port::Disk& disk, const std::string& data_dir, DataFormat format);
 // A failure, as on a full disk, is only logged.
 void record_data_format(port::Disk& disk, const std::string& data_dir);
 

@@ -33,6 +33,7 @@ std::string MemberFile::text() const {
   root.set("cluster", std::to_string(cluster));
   root.set("member", std::to_string(member));
   root.set("secretsKeyDigest", secrets_key_digest);
+  root.set("build", build);
   for (const port::Endpoint& server : others)
     root.array("others").append(std::string_view(endpoint_text(server)));
   return json::write_checked(root);
@@ -57,6 +58,7 @@ std::optional<MemberFile> read_member_file(port::Disk& disk, const std::string& 
   file.cluster = parse_unsigned((*root)["cluster"].string()).value_or(0);
   file.member = parse_unsigned((*root)["member"].string()).value_or(0);
   file.secrets_key_digest = (*root)["secretsKeyDigest"].string();
+  file.build = (*root)["build"].string();
   for (const json::Node server : (*root)["others"]) {
     if (const auto endpoint = parse_server(server.string())) file.others.push_back(*endpoint);
   }

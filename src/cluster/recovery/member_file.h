@@ -21,6 +21,7 @@ struct MemberFile {
   uint64_t member = 0;
   std::vector<port::Endpoint> others;  // API addresses of the other members
   std::string secrets_key_digest;      // of the newest key at the last start; empty: there was none
+  std::string build = {};              // that has run last; empty: 0.2.0 or earlier
 
   std::string text() const;
 };

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/recovery/member_file.h"
+#include "config/release.h"
 #include "port/save.h"
 #include "store/backup/fence.h"
 #include "store/disk/damage.h"
@@ -90,6 +91,7 @@ void StoreMending::write_member_file() {
   MemberFile file =
       member_file_of({membership.cluster(), membership.standing().self, membership.members()});
   file.secrets_key_digest = secrets_key_digest_;
+  file.build = build_name();
   std::string text = file.text();
   if (text == member_text_) return;
   member_text_ = std::move(text);

@@ -10,6 +10,7 @@
 #include "cluster/startup/daemon_status.h"
 #include "cluster/startup/node_name.h"
 #include "config/ip6_defaults.h"
+#include "control/upgrade_backup.h"
 #include "port/may_exist.h"
 
 namespace coracle::daemon {
@@ -74,6 +75,7 @@ Result<Input> ServerStartup::inspect() {
   TRY(check_data_directory(config_.data_dir, disk));
   state_.is_first_start = !cluster::has_server_state(disk, config_.data_dir);
   format_ = TRY(cluster::read_data_format(disk, config_.data_dir));
+  is_upgraded_ = !state_.is_first_start && cluster::was_upgraded(disk, config_.data_dir, format_);
   state_.time = std::make_unique<cluster::ClusterTime>(
       config_.data_dir, platform_.clock(), disk, platform_.queue(port::QueueName::kNodeState));
   if (!state_.is_first_start) standalone_ = StandaloneNode::start_from_cache(platform_, config_);
@@ -233,11 +235,22 @@ Result<Input> ServerStartup::open_store() {
     TRY(open_store_files().with("store"));
   }
   TRY(connect_store());
-  state_.rollback = std::make_unique<cluster::RollbackCopy>(
-      config_.data_dir, platform_.clock(), platform_.disk(),
-      platform_.queue(port::QueueName::kBackups), *state_.time);
-  state_.rollback->start(is_new ? cluster::DataFormat::kUnrecorded : format_, *state_.store);
+  if (!is_new) back_up_if_upgraded();
+  if (format_ != cluster::DataFormat::kCurrent)
+    cluster::record_data_format(platform_.disk(), config_.data_dir);
   return is_new ? Input::kStoreEmpty : finish();
+}
+
+// The store has served nobody yet. A site without its API is worse than one without this backup.
+void ServerStartup::back_up_if_upgraded() {
+  if (!is_upgraded_) return;
+  const Result<std::string> file = control::take_upgrade_backup(
+      platform_, config_, state_.node_name(), *state_.store, state_.vault);
+  if (file)
+    LOG(kInfo, "daemon: backed up the state of the previous release", kv("file", *file));
+  else
+    LOG(kError, "daemon: cannot back up the state of the previous release",
+        kv("error", file.error().message));
 }
 
 Result<> ServerStartup::connect_store() {

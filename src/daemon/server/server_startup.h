@@ -39,6 +39,7 @@ class ServerStartup final : cluster::ClusterSearch::Listener, port::Alarm {
   Result<Input> open_store();
   Result<> connect_store();
   void guard_restore(const cluster::UnconfirmedRestore& restore);
+  void back_up_if_upgraded();
   Result<Input> rejoin();
   Result<Input> prepare_replacement();
   Result<Input> await_state();
@@ -52,6 +53,7 @@ class ServerStartup final : cluster::ClusterSearch::Listener, port::Alarm {
   Platform& platform_;
   Config& config_;
   cluster::DataFormat format_ = cluster::DataFormat::kUnrecorded;
+  bool is_upgraded_ = false;  // Another build has used the data last.
   std::optional<cluster::UnconfirmedRestore> restore_;
   std::optional<Error> damage_;  // of the store that is replaced
   std::unique_ptr<StandaloneNode> standalone_;

@@ -6,7 +6,6 @@
 
 #include "cluster/identity.h"
 #include "cluster/record_update.h"
-#include "cluster/recovery/rollback_copy.h"
 #include "cluster/time/cluster_time.h"
 #include "daemon/role.h"
 #include "daemon/server/peer_side.h"
@@ -45,7 +44,6 @@ struct ServerState {
   cluster::IdentityOptions identity_options;
   cluster::Identity identity;
   std::unique_ptr<cluster::ClusterTime> time;
-  std::unique_ptr<cluster::RollbackCopy> rollback;
   std::unique_ptr<PeerSide> peers;  // the store's transport
   store::Vault vault;
   store::StoreOptions store_options;

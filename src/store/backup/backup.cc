@@ -107,25 +107,6 @@ std::unique_ptr<SnapshotSource> with_attachment(std::unique_ptr<SnapshotSource> 
   return std::make_unique<PrefixedSource>(std::move(pieces), std::move(backup));
 }
 
-// Each section begins with a chunk.
-Result<std::unique_ptr<SnapshotSource>> in_first_format(std::unique_ptr<SnapshotSource> backup) {
-  std::string head;
-  TRY(backup->next(head));
-  ASSERT(head.size() == kHeadBytes);
-  head[kMagic.size()] = static_cast<char>(kFormatRowsOnly);
-  for (uint32_t type = kOrigin; type != kEnd;) {
-    std::string chunk;
-    TRY(backup->next(chunk));
-    type = get_u32(&chunk[4]);
-    for (size_t left = kSectionHeadBytes + get_u32(&chunk[8]) - chunk.size(); left > 0;) {
-      TRY(backup->next(chunk));
-      left -= chunk.size();
-    }
-  }
-  return std::unique_ptr<SnapshotSource>(std::make_unique<PrefixedSource>(
-      std::deque<std::string>{std::move(head)}, std::move(backup)));
-}
-
 Result<BackupFile> BackupFile::open(port::Disk& disk, const std::string& path) {
   // It is read more than once, and opening a pipe would wait for its writer.
   if (const auto stat = disk.stat(path); stat && stat->type != port::FileType::kFile)

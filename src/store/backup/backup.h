@@ -40,9 +40,6 @@ std::unique_ptr<SnapshotSource> with_attachment(std::unique_ptr<SnapshotSource> 
                                                 std::string_view attachment,
                                                 const Vault& vault);
 
-// The same backup as release 0.1.0 restores it, which leaves out the entries not yet applied.
-Result<std::unique_ptr<SnapshotSource>> in_first_format(std::unique_ptr<SnapshotSource> backup);
-
 class BackupFile {
  public:
   // Reads and checks everything before the rows.

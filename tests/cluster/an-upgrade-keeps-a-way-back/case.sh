@@ -1,40 +1,34 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# The first start on data of release 0.1.0 keeps a copy in that release's format, for 30 days of running. Data of a newer
-# format are refused by name and stay as they are. `make upgrade-test` goes back with the release's own binary.
+# The first start on the data of the last release takes a backup, and later starts take none. Data of a newer format are
+# refused by name and stay as they are. `make upgrade-test` restores the backup with the release's own binary.
 # needs IPv4: the data of earlier releases has it
-. "$TOP/tests/upgrade/setup.sh"
+FIXTURE_NAME=22a0b3ce . "$TOP/tests/upgrade/setup.sh"
 . "$TOP/tests/cluster/damage.sh"
-make_clock
 own_hosts 6
 old=$WORK/$CASE.fixture data=$WORK/h6/data
 mkdir "$old"
 tar --xattrs --xattrs-include='*' --numeric-owner -C "$old" -xpzf "$FIXTURE"
 cp -a "$old/h6/data" "$WORK/h6/"
+mkdir "$data/rollback"  # as that release left it after its own upgrade
 use_fixed_data_path 6
 export KUBECONFIG=$old/kubeconfig
-jump 6 0
-shifted start_server 6
+start_server 6
 eventually 20 is_ready 6
-cmp -n 12 "$old/state.backup" "$data/rollback/state.backup"
+backup=$(echo "$data"/backups/h6_upgrade-*.backup)
+cmp -n 12 "$old/state.backup" "$backup"
+test ! -e "$data/rollback"
 ks 6 create configmap later
 host 6 "$CORACLE" backup "$WORK/h6/newer.backup" --run-dir /run/coracle
 stop_daemon 6
 
-host 6 env CORACLE="$CORACLE" sh /run/data/rollback/restore.sh --node-name h6
-jump 6 $((2 * 365 * 86400))
-shifted start_server 6
-eventually 20 test -s "$data/format.json"
-jump 6 0
+mv "$data/store" "$data/store.newer"
+contains restore "$(host 6 "$CORACLE" restore "$backup" --data-dir "$data")" "restored the CAs"
+start_server 6
 eventually 20 is_ready 6
-ks 6 -n shop get secret page
+ks 6 -n shop get secret page only-in-the-log
 refuses NotFound ks 6 get configmap later
-test -d "$data/rollback"
-stop_daemon 6
-CLOCK_HURRIES=1 shifted start_server 6
-eventually 20 is_ready 6
-jump 6 $((30 * 86400))
-eventually 20 test ! -e "$data/rollback"
+equal "the backups" "$(echo "$data"/backups/h6_upgrade-*)" "$backup"
 stop_daemon 6
 
 set_format() {  # set_format FILE: to 9

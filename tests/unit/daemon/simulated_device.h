@@ -76,6 +76,7 @@ class SimulatedDevice final : Platform, port::Alarm {
   std::string pki_file(const std::string& name) {
     return *disk().read_file(config.data_dir + "/pki/" + name);
   }
+  cluster::Host host() { return *ports_; }
   port_sim::Machine& machine() { return ports_->machine; }
   std::string address() const { return ports_->fake_links.of_host.front().address.address.text(); }
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 # Three servers are upgraded from the binary $RELEASED while writes go on. One loses power and falls back: onto its data as
-# they are, and then from its peers. No write is lost. At last all three go back to the first one's roll-back copy.
+# they are, and then from its peers. No write is lost. At last all three go back to the first one's backup.
 SERVERS="6 7 8"
 own_hosts 6 7 8
 released start_server 6
@@ -20,6 +20,7 @@ for n in 7 8; do join_released "$n"; done
 eventually_equal 20 3 voters
 ks 6 create namespace "$NS" > /dev/null
 ks 6 create secret generic before --from-literal=a=before
+back_up_for_first_release 6
 for n in $SERVERS; do
   stop_daemon "$n"
   start_server "$n"
@@ -56,7 +57,7 @@ more_acknowledged 30 20
 stop_writers 60000
 
 for n in $SERVERS; do stop_daemon "$n"; done
-host 6 env CORACLE="$RELEASED" sh "$WORK/h6/data/rollback/restore.sh" --node-name h6
+restore_released 6
 released start_server 6
 eventually 20 is_ready 6
 for n in 7 8; do join_released "$n"; done

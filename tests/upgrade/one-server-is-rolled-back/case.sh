@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 # A server and an agent are upgraded from the binary $RELEASED and lose power, and the firmware falls back: first onto the
-# data as they are, which loses nothing, and then onto the roll-back copy. Only the old binary is used for either.
+# data as they are, which loses nothing, and then onto the backup of the upgrade. Only the old binary is used for either.
 own_hosts 6 7
 released start_shop 6 7
 cp "$KUBECONFIG" "$WORK/laptop"
@@ -9,6 +9,8 @@ export KUBECONFIG=$WORK/laptop
 data=$WORK/h6/data
 ks 6 create secret generic before --from-literal=a=before
 dump_objects 6 "$WORK/objects.before"
+back_up_for_first_release 6
+upgrade_backups() { compgen -G "$data/backups/h6_upgrade-*.backup" | wc -l; }
 power_cut() { for n in 6 7; do crash "$n"; boot "$n"; done; }
 all_works() {
   eventually 20 is_ready 6
@@ -23,13 +25,12 @@ power_cut
 start_server 6
 start_agent 7
 all_works
-copy=$(sha256sum < "$data/rollback/state.backup")
 on 6 secrets rotate
 ks 6 create secret generic after --from-literal=a=after
 stop_daemon 6
 start_server 6
 eventually 20 is_ready 6
-equal "the copy after a restart" "$(sha256sum < "$data/rollback/state.backup")" "$copy"
+equal "backups after a restart" "$(upgrade_backups)" 1
 
 power_cut
 released start_server 6
@@ -37,7 +38,7 @@ released start_agent 7
 all_works
 equal Secret "$(ks 6 get secret after -o 'jsonpath={.data.a}' | base64 -d)" after
 
-# The new release stores an object that the old one cannot read.
+# The new release stores an object that the first one cannot read.
 stop_daemon 6
 start_server 6
 eventually 20 is_ready 6
@@ -47,16 +48,16 @@ print(json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": 
 ks 6 create -f "$WORK/wide.json"
 crash 6
 boot 6
-contains restore.sh "$(host 6 env CORACLE="$RELEASED" sh "$data/rollback/restore.sh" --node-name h6)" Restored
+restore_released 6
 released start_server 6
 all_works
 objects_are_as_in 6 "$WORK/objects.before"
 refuses NotFound ks 6 get secret after
 refuses NotFound ks 6 get configmap wide
-test -d "$data/store.before-rollback/log"
 
-# The next upgrade makes a new copy.
+# The next upgrade takes a new backup.
+before=$(upgrade_backups)
 stop_daemon 6
 start_server 6
 all_works
-equal copies "$(grep -c 'kept the state for a roll-back' "$WORK/h6/log")" 2
+equal backups "$(upgrade_backups)" $((before + 1))
