@@ -44,7 +44,7 @@ boot 7
 start_server 7
 runs_isolated
 
-on 7 stop --now --pid-file "$WORK/h7/coracle.pid" --cgroup-parent "$CGROUP_PARENT-h7"
+host 7 "$CORACLE" stop --now --data-dir "$WORK/h7/data" --run-dir /run/coracle --pid-file "$WORK/h7/coracle.pid" --cgroup-parent "$CGROUP_PARENT-h7"
 host 7 test ! -e /run/coracle/rehearsal-network
 host 7 busybox nc -w 1 "$(address 6)" 6443 -e true
 [ "$(packets)" -gt 0 ] || fail "the counter does not see the device"
