@@ -85,6 +85,8 @@ Result<> CaRotation::finish(RotationRecord& record, bool force) const {
                       "; start it, upgrade it, or remove it with `coracle member remove`"}));
   for (const api::ObjectRef& node : nodes_behind(record))
     behind.emplace_back(node->name());
+  if (!api::for_each(context_.store, api::kNode, {}, [](const api::ObjectRef&) {}))
+    behind.emplace_back("a Node that cannot be read");
   if (!behind.empty() && !force)
     return fail(Code::kConflict, join({"not renewed yet: ", listed(behind),
                                        "; wait for them, or add --force: agents among them must "

@@ -113,6 +113,7 @@ Result<api::Plan> plan_endpoints(const Now& now, const api::Key& key) {
   const api::ObjectRef existing = now.state.get(api::kEndpoints, key.ns, key.name);
   const api::ObjectRef object = now.state.get(api::kService, key.ns, key.name);
   if (!object) {
+    if (!now.state.lacks(api::kService, key.ns, key.name)) return plan;  // It is unreadable.
     if (existing && !existing->deleting() && !elects_leader(existing))
       plan.calls.push_back(delete_call(*existing));
     return plan;

@@ -126,6 +126,9 @@ Result<api::Plan> plan_mirrors(const Now& now, const api::Key& key) {
   const api::ObjectRef object = now.state.get(api::kEndpoints, key.ns, key.name);
   std::vector<Parsed> slices = slices_of(now, key, object, kManager);
   const api::ObjectRef service = now.state.get(api::kService, key.ns, key.name);
+  const bool is_unreadable = (!object && !now.state.lacks(api::kEndpoints, key.ns, key.name)) ||
+                             (!service && !now.state.lacks(api::kService, key.ns, key.name));
+  if (is_unreadable) return plan;
   if (wants_mirror(object, service)) {
     const Parsed endpoints = parse(object);
     for (const Side& side : mirrored_sides(endpoints, plan)) {

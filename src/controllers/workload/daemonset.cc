@@ -140,7 +140,7 @@ void Daemons::manage() {
   for (const Parsed& pod : pods_) {
     const std::string_view wanted = node_of(pod.node);
     if (pod.node["spec"]["nodeName"].string().empty() && !wanted.empty() && !pod.ref->deleting() &&
-        !now_.state.get(api::kNode, {}, wanted))
+        now_.state.lacks(api::kNode, {}, wanted))
       remove(pod);
   }
 }

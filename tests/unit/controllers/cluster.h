@@ -26,6 +26,9 @@ class Cluster final : public api::State {
                      std::string_view name) const override;
   void list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const override;
   void list_owned_by(std::string_view uid, api::Visitor& visitor) const override;
+  bool lacks(const api::Kind& kind, std::string_view ns, std::string_view name) const override {
+    return !unreadable.contains(std::string(name)) && !get(kind, ns, name);
+  }
   uint64_t version() const override { return version_; }
 
   Result<api::ObjectRef> apply(const api::Call& call);
@@ -37,7 +40,7 @@ class Cluster final : public api::State {
   std::vector<api::Change> take_changes() { return std::exchange(changes_, {}); }
 
   Wall now;
-  std::set<std::string> unreadable;  // names of objects that lists leave out, as with a damaged row
+  std::set<std::string> unreadable;  // names that lists leave out and lacks() denies, as if damaged
   mutable size_t pods_read = 0;
   // Creates of this kind are refused with this error.
   const api::Kind* refused_kind = nullptr;

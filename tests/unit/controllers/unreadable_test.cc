@@ -62,5 +62,16 @@ TEST_F(UnreadableTest, ANamespaceKeepsItsClaimsWhileAPodCannotBeRead) {
   EXPECT_TRUE(cluster.get(api::kPersistentVolumeClaim, "d", "data"));
 }
 
+TEST_F(UnreadableTest, EndpointsStayWhileTheirServiceCannotBeRead) {
+  json::Tree tree;
+  cluster.put(api::kEndpoints, *tree.parse(R"({"metadata": {"namespace": "d", "name": "web"}})"));
+  cluster.unreadable = {"web"};
+  waits(kEndpointsController, {&api::kService, "d", "web"});
+  EXPECT_TRUE(cluster.get(api::kEndpoints, "d", "web"));
+  cluster.unreadable.clear();
+  waits(kEndpointsController, {&api::kService, "d", "web"});
+  EXPECT_FALSE(cluster.get(api::kEndpoints, "d", "web"));
+}
+
 }  // namespace
 }  // namespace coracle::controllers
