@@ -20,8 +20,15 @@ class QuorumProbe final : port::Alarm {
   Result<> start(const std::vector<port::Endpoint>& servers,
                  const Identity& identity,
                  Completion<std::string> done);
-  // The hosts that have answered the last probe, and are not ready.
-  const std::vector<std::string>& unready() const { return unready_; }
+  // From now on, a server whose state has reached this version does not count.
+  void ignore_versions_from(uint64_t version) { ignored_from_ = version; }
+
+  struct Answer {
+    std::string host;
+    bool is_unready = false;
+    uint64_t version = 0;  // of the state that it has served; 0: none
+  };
+  const std::vector<Answer>& answers() const { return answers_; }  // to the last probe
 
  private:
   struct Target {
@@ -29,18 +36,20 @@ class QuorumProbe final : port::Alarm {
     port::Endpoint server;
     ApiCall read;
     ApiCall readiness;
+    uint64_t version = 0;
     int read_status = 0;
     int readiness_status = 0;
   };
 
-  void send(ApiCall& call, std::string path, std::string query, int& status);
+  void send(Target& target, ApiCall& call, std::string path, std::string query, int& status);
   std::string with_quorum() const;
   void on_alarm(port::Timer& timer) override;
 
   Host host_;
   std::unique_ptr<port::Timer> timer_;
   std::vector<std::unique_ptr<Target>> targets_;
-  std::vector<std::string> unready_;
+  std::vector<Answer> answers_;
+  uint64_t ignored_from_ = UINT64_MAX;
   size_t pending_ = 0;
   Completion<std::string> done_;
 };

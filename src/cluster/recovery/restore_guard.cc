@@ -6,6 +6,7 @@
 
 #include "base/ip.h"
 #include "base/log.h"
+#include "store/backup/fence.h"
 
 namespace coracle::cluster {
 
@@ -16,6 +17,8 @@ constexpr Duration kWithoutQuorumFor = seconds(15);
 constexpr Duration kProbePause = seconds(2);
 constexpr Duration kReminderPause = minutes(10);
 constexpr Duration kInUseAfter = minutes(24 * 60);
+// No member is that far ahead of another. A cluster that was restored a second later is.
+constexpr uint64_t kVersionsAheadMax = 1'000'000;
 constexpr size_t kCandidatesMax = 32;
 
 }  // namespace
@@ -33,6 +36,8 @@ RestoreGuard::RestoreGuard(Context context,
       timer_(context_.host.clock().timer(*this)) {
   for (const port::Endpoint& server : restore.servers)
     candidates_.push_back({server});
+  // A member of this cluster may answer at an address that its record does not show yet.
+  probe_.ignore_versions_from(store::first_version_of(context_.membership.cluster()));
   context_.membership.listen(*this);
 }
 
@@ -41,6 +46,9 @@ RestoreGuard::~RestoreGuard() {
 }
 
 bool RestoreGuard::is_member(const std::string& host) const {
+  if (const std::optional<Ip> ip = parse_ip(host);
+      ip && std::ranges::count(context_.own_addresses, *ip) > 0)
+    return true;
   return std::ranges::any_of(context_.membership.members(), [&host](const store::Member& member) {
     return std::ranges::any_of(member.addresses,
                                [&host](const std::string& each) { return host_of(each) == host; });
@@ -59,7 +67,7 @@ bool RestoreGuard::may_connect(const std::string& host, bool is_former) {
     if (candidates_.size() >= kCandidatesMax && caller != candidates_.end())
       candidates_.erase(caller);
     candidates_.push_back({{host, context_.api_port}, is_listed});
-  } else if (known->may_be_fenced && !has_seen_quorum_) {
+  } else if (known->is_admitted) {
     return true;
   }
   if (!is_probing_ && !timer_->armed()) timer_->arm(next_probe_);
@@ -107,13 +115,20 @@ void RestoreGuard::on_probed(const std::string& with_quorum) {
   if (!with_quorum.empty()) on_former_quorum(with_quorum);
   next_probe_ = now + (has_seen_quorum_ ? kReminderPause : kProbePause);
   for (Candidate& each : candidates_) {
-    const bool is_unready = std::ranges::count(probe_.unready(), each.server.host) > 0;
-    each.unready_since =
-        is_unready ? std::optional(each.unready_since.value_or(now)) : std::nullopt;
-    each.may_be_fenced = now - each.unready_since.value_or(now) >= kWithoutQuorumFor;
+    const auto found =
+        std::ranges::find(probe_.answers(), each.server.host, &QuorumProbe::Answer::host);
+    const QuorumProbe::Answer answer =
+        found != probe_.answers().end() ? *found : QuorumProbe::Answer();
+    each.unready_since = answer.is_unready && !has_seen_quorum_
+                             ? std::optional(each.unready_since.value_or(now))
+                             : std::nullopt;
+    // A cluster that was restored later cannot be fenced by this one, and may have to replace it.
+    const bool is_later =
+        answer.version > context_.membership.standing().applied + kVersionsAheadMax;
+    each.is_admitted = is_later || now - each.unready_since.value_or(now) >= kWithoutQuorumFor;
+    // The evidence must stay fresh for as long as it admits a connection.
+    if (is_later || each.unready_since) timer_->arm(next_probe_);
   }
-  // The evidence must stay fresh for as long as it admits a connection.
-  if (!probe_.unready().empty()) timer_->arm(next_probe_);
 }
 
 void RestoreGuard::on_former_quorum(const std::string& server) {

@@ -25,6 +25,7 @@ class RestoreGuard final : store::StandingListener, port::Alarm {
     const Identity& identity;
     std::string directory;  // of the store
     std::string node_name;
+    std::vector<Ip> own_addresses;
     uint16_t api_port;  // assumed for hosts that the backup does not list
   };
   RestoreGuard(Context context, const UnconfirmedRestore& restore, Completion<Error> on_stop);
@@ -40,7 +41,7 @@ class RestoreGuard final : store::StandingListener, port::Alarm {
     port::Endpoint server;
     bool is_listed = true;  // False: it has only called this server.
     std::optional<Mono> unready_since = {};
-    bool may_be_fenced = false;
+    bool is_admitted = false;
   };
 
   bool is_member(const std::string& host) const;

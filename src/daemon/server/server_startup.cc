@@ -273,7 +273,7 @@ void ServerStartup::guard_restore(const cluster::UnconfirmedRestore& restore) {
   state_.peers->use_guard(std::make_unique<cluster::RestoreGuard>(
       cluster::RestoreGuard::Context{platform_, state_.store->membership(), state_.identity,
                                      state_.store_options.directory, state_.node_name(),
-                                     state_.layout().port},
+                                     state_.layout().server_addresses, state_.layout().port},
       restore, [&inputs = state_.inputs](Error error) { inputs.post(std::move(error)); }));
 }
 

@@ -107,8 +107,6 @@ eventually 20 is_ready 10
 stop_daemon 10
 for n in 6 7; do start_server "$n"; done
 eventually 20 is_ready 7
-# shellcheck disable=SC2046
-refuses "has a quorum" host 10 timeout 60 "$CORACLE" server $(common_options 10)
 start_server 10 --force
 eventually 20 is_ready 10
 for n in 6 7; do eventually 20 said "$n" "this server is a former member"; eventually 20 daemon_gone "$n"; done

@@ -153,6 +153,33 @@ TEST_F(RestoreTest, ARestoredClusterWithOtherNodesGoesOnBesideAFormerQuorum) {
   EXPECT_EQ(cluster.await_health(spare), "");
 }
 
+TEST_F(RestoreTest, AServerDoesNotTakeItselfForTheFormerOne) {
+  ASSERT_NO_FATAL_FAILURE(cluster.form(1));
+  back_up();
+  cluster[0].kill();
+  restore_on(cluster[0]);
+  cluster[0].start();
+  cluster.world.run_for(minutes(2));
+  EXPECT_EQ(cluster.await_health(cluster[0]), "");
+}
+
+TEST_F(RestoreTest, ALaterRestoreWithForceReplacesAnEarlierOne) {
+  ASSERT_NO_FATAL_FAILURE(cluster.form(1));
+  back_up();
+  cluster[0].kill();
+  restore_on(cluster[0]);
+  cluster[0].start();
+  ASSERT_EQ(cluster.await_health(cluster[0]), "");
+  back_up();
+  SimulatedDevice& second = cluster.add("server");
+  second.config.force = true;
+  restore_on(second);
+  second.start();
+  cluster.world.run_for(minutes(1));
+  EXPECT_TRUE(contains(cluster[0].failure(), "former member")) << cluster[0].failure();
+  EXPECT_EQ(cluster.await_health(second), "");
+}
+
 TEST_F(RestoreTest, RevocationsOfTheDeviceAndOfOtherListsAreKept) {
   ASSERT_NO_FATAL_FAILURE(cluster.form(1));
   ASSERT_EQ(cluster.request(cluster[0], "GET", kTokenSecret).status, 200);
