@@ -66,6 +66,7 @@ void Agent::confirm() {
   node_.gate.confirm();
   intake_.on_state_confirmed();
   node_.volumes.on_volumes_changed();
+  node_.storage.look_at_all();
   node_.kept.look_at_all();
   if (node_.options.devices != nullptr) node_.options.devices->schedule();
 }

@@ -57,7 +57,8 @@ VolumeTransfer transfer_of(json::Node volume) {
   transfer.to = record["to"].string();
   transfer.error = record["error"].string();
   transfer.source = record["source"].string();
-  transfer.ignores_budgets = record["ignoresBudgets"].boolean();
+  transfer.ignores_budgets =
+      volume["metadata"]["annotations"][kTransferIgnoresBudgets].string("?") == transfer.id;
   transfer.phase = TransferPhase::kUnknown;
   if (kind == std::size(kTransferKinds) || phase == std::size(kTransferPhases) ||
       transfer.id.empty() || transfer.id.size() > kTransferIdBytesMax || !from_hex(transfer.id))
@@ -78,9 +79,9 @@ void write_transfer(json::Node patch, const VolumeTransfer& transfer) {
   record.set("phase", phase_name(transfer.phase));
   if (!transfer.error.empty()) record.set("error", transfer.error);
   if (!transfer.source.empty()) record.set("source", transfer.source);
-  if (transfer.ignores_budgets) record.set("ignoresBudgets", true);
   const json::Node annotations = patch.object("metadata").object("annotations");
   annotations.set(kTransferAnnotation, json::write(record));
+  if (transfer.ignores_budgets) annotations.set(kTransferIgnoresBudgets, transfer.id);
   annotations.set_null(kVolumeLocked);
   if (!transfer.locks_volume()) return;
   annotations.set(kVolumeLocked,
@@ -96,7 +97,7 @@ bool is_step_of_target(json::Node old_volume, json::Node volume, std::string_vie
   const bool is_locked{volume["metadata"]["annotations"][kVolumeLocked]};
   return before.to == node && after.to == node && after.id == before.id &&
          after.kind == before.kind && after.from == before.from && after.source == before.source &&
-         (before.ignores_budgets || !after.ignores_budgets) &&
+
          may_target_advance(before.phase, after.phase) && is_locked == after.locks_volume() &&
          (was_locked || after.phase != TransferPhase::kVerified);
 }

@@ -16,6 +16,9 @@ inline constexpr std::string_view kBackupLabel = "coracle.io/backup";
 inline constexpr std::string_view kTransferAnnotation = "coracle.io/transfer";
 // Of a volume: why the controller cannot stop the claim's Pods. A move stays in Copying meanwhile.
 inline constexpr std::string_view kTransferObstacle = "coracle.io/transfer-obstacle";
+// Of a volume: the ID of a transfer that deletes Pods. It is apart from the record, which a node of
+// release 0.2.0 writes anew with only the members that it knows.
+inline constexpr std::string_view kTransferIgnoresBudgets = "coracle.io/transfer-ignores-budgets";
 inline constexpr std::string_view kVolumesPath = "/volumes/";  // of the kubelet API
 inline constexpr std::string_view kUploadProtocol = "volume.coracle.io/1";
 // In the length of an upload's frame: it names the folder of the archive that is the claim's root.

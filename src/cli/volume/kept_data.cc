@@ -71,6 +71,10 @@ Result<json::Node> find_by_id(json::Node items, std::string_view id) {
 
 // Only the data that one node has set aside have a known order.
 Result<json::Node> find_newest(json::Node items, const Claim& claim) {
+  // The wall clock decides only among data that were set aside within moments.
+  const auto order = [](json::Node item) {
+    return std::pair(item["sequence"].integer(), item["keptAt"].string());
+  };
   json::Node found;
   for (const json::Node item : items) {
     if (item["namespace"].string() != claim.ns() || item["claim"].string() != claim.name())
@@ -78,7 +82,7 @@ Result<json::Node> find_newest(json::Node items, const Claim& claim) {
     if (found && (found["node"].string() != item["node"].string() || !found["sequence"] ||
                   !item["sequence"]))
       return refused({"there are several copies; name one by its ID in `coracle volume kept`"});
-    if (!found || item["sequence"].integer() > found["sequence"].integer()) found = item;
+    if (!found || order(item) > order(found)) found = item;
   }
   if (!found) return refused({"no node keeps data of this claim; see `coracle volume kept`"});
   return found;

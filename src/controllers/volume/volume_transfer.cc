@@ -149,7 +149,7 @@ void point_at_copy(json::Node patch,
   const json::Node annotations = patch["metadata"]["annotations"];
   annotations.set(api::kDirectoryCreated, "true");
   annotations.set(api::kDataHistory,
-                  api::extend_history(api::data_history(volume.node), transfer.id));
+                  api::extend_history(api::data_history(volume.node), transfer.id, transfer.from));
   annotations.set_null(api::kNewerCopy);
   annotations.set_null(api::kDirectoryMissing);
 }

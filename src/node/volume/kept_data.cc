@@ -12,7 +12,8 @@
 namespace coracle::node {
 namespace {
 
-constexpr Duration kSweepDelay = seconds(1);  // It gathers the changes of many volumes.
+constexpr Duration kSweepDelay = seconds(1);     // It gathers the changes of many volumes.
+constexpr Duration kSweepPatience = minutes(5);  // Another disk or a share may hang.
 constexpr Duration kOfferRetry = seconds(10);
 constexpr Duration kMountedStrayRetry = minutes(5);
 constexpr size_t kRememberedVolumesMax = 4096;
@@ -73,7 +74,8 @@ void KeptData::on_data_kept() {
 }
 
 bool KeptData::give_way() {
-  if (!has_spare_ && !has_new_data_) return false;
+  const bool hangs = job_.is_pending() && node_.ports.clock.now() - sweep_began_ > kSweepPatience;
+  if (hangs || (!has_spare_ && !has_new_data_)) return false;
   sweep_within({});
   return true;
 }
@@ -98,19 +100,22 @@ void KeptData::sweep_within(Duration time) {
 }
 
 void KeptData::on_alarm(port::Timer&) {
-  if (job_.is_pending()) return sweep_within(kSweepDelay);
+  is_sweep_due_ = job_.is_pending();
+  if (is_sweep_due_) return;
+  sweep_began_ = node_.ports.clock.now();
   has_spare_ = std::exchange(has_new_data_, false) || has_spare_;
   const bool looks_for_strays = node_.gate.is_confirmed() && std::exchange(needs_strays_, false);
   if (looks_for_strays) being_swept_ = std::exchange(released_, {});
   queue_->submit(job_, std::make_unique<SweepJob>(
                            *this, SweepTask{clock_, node_.options.eviction, looks_for_strays,
                                             node_.ports.random.next(),
-                                            rfc3339(node_.ports.clock.corrected_wall())}));
+                                            rfc3339_micro(node_.ports.clock.corrected_wall())}));
 }
 
 void KeptData::on_swept(const SweepOutcome& outcome) {
   clock_ = outcome.clock;
   has_spare_ = outcome.has_spare;
+  if (is_sweep_due_) sweep_within(kSweepDelay);
   if (outcome.again_after) sweep_within(std::max(*outcome.again_after, kSweepDelay));
   if (outcome.has_mounted_stray) {
     needs_strays_ = true;

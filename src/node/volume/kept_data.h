@@ -45,6 +45,8 @@ class KeptData final : port::Alarm, api::Caller {
   const std::unique_ptr<port::Timer> timer_;
   const std::unique_ptr<port::JobQueue> queue_;
   Mono sweep_at_;
+  Mono sweep_began_;
+  bool is_sweep_due_ = false;  // when the one that runs has ended
   std::optional<KeptClock> clock_;
   bool needs_strays_ = false;
   bool has_spare_ = false;

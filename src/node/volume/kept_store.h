@@ -34,7 +34,7 @@ struct KeptRecord {
   DirectoryOwner owner;
   std::string home;
   port::NfsShare share = {};  // If it has a source, HOME is the root of this share.
-  std::string kept_at = {};   // by the wall clock, for people only
+  std::string kept_at = {};   // by the wall clock, so it never decides when they expire
   // The first sweep sets these two. `since` is a reading of KeptClock.
   std::optional<Duration> since = {};
   std::optional<uint64_t> bytes = {};

@@ -34,6 +34,7 @@ class Sweep {
   void take_stray(const std::string& name);
   Result<> keep_stray(const StrayCopy& copy);
   void remove_unused_owner_files();
+  void replace_lost_records();
   void sweep_records();
   void advance_clock(Mono now, Duration latest_record);
   Result<> sweep_record(KeptRecord& record);
@@ -59,6 +60,7 @@ SweepOutcome Sweep::run() {
     for (const std::string& name : or_none(disk_.list(store_.storage_directory())))
       take_stray(name);
     remove_unused_owner_files();
+    replace_lost_records();
   }
   sweep_records();
   return std::move(outcome_);
@@ -107,6 +109,18 @@ void Sweep::remove_unused_owner_files() {
     if (place == VolumePlace::kReleased ||
         (place == VolumePlace::kAbsent && (!owner || !owner->moved_to.empty())))
       static_cast<void>(disk_.remove(path));
+  }
+}
+
+// Without a record the data would be neither listed nor ever deleted.
+void Sweep::replace_lost_records() {
+  KeptRecord record{{}, "Unknown", {}, store_.storage_directory()};
+  record.kept_at = task_.date;
+  for (const std::string& name : or_none(disk_.list(join({record.home, "/", kPrivateDirectory})))) {
+    record.id = name.substr(name.find('-') + 1);
+    record.id.resize(std::min(record.id.size(), record.id.find('.')));
+    if (name.starts_with("kept-") && is_kept_id(record.id) && !store_.read(record.id))
+      static_cast<void>(store_.write(record));
   }
 }
 
@@ -176,8 +190,11 @@ Result<> Sweep::sweep_record(KeptRecord& record) {
     return {};
   }
   if (has_data && age >= kKeptFor && !lacks_directory(record)) return store_.remove(record, *home);
-  // Its disk may be unmounted, or keep() may not have renamed the data yet.
-  if (!has_data && age >= kAbsentDiskPatience) return disk_.remove(store_.file(record.id));
+  // keep() may not have renamed the data yet, and another disk may be unmounted.
+  if (!has_data &&
+      age >= (record.home == store_.storage_directory() && !is_remote ? kKeptFor
+                                                                      : kAbsentDiskPatience))
+    return disk_.remove(store_.file(record.id));
   if (has_data && !is_remote) {
     const bool is_on_data_disk =
         TRY(home->tree->stat("")).file_system == TRY(disk_.stat(store_.file(""))).file_system;

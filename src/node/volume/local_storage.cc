@@ -96,7 +96,7 @@ void LocalStorage::set_aside(const std::string& name, json::Node volume) {
                     .reason = std::string(kKeptDeleted),
                     .owner = DirectoryOwner::of_volume(volume),
                     .home = node_.options.storage_directory(),
-                    .kept_at = rfc3339(node_.ports.clock.corrected_wall())};
+                    .kept_at = rfc3339_micro(node_.ports.clock.corrected_wall())};
   auto keep = [store = KeptStore(node_.disk, node_.options), record = std::move(record), own_place](
                   port::Disk& disk, VolumeDirectory& directory) -> Result<> {
     const std::string& own_name = record.owner.volume;
@@ -130,12 +130,13 @@ void LocalStorage::mark_created(const api::Object& volume, json::Node root) {
   if (!is_on_this_node(root)) return;
   // Until the copy is in place, the directory may still be another one.
   const bool is_installing = api::transfer_of(root).phase == api::TransferPhase::kInstalling;
-  const auto remember = [is_installing](port::Disk& disk, VolumeDirectory& directory) {
+  const auto remember = [is_installing, is_current = node_.gate.is_confirmed()](
+                            port::Disk& disk, VolumeDirectory& directory) {
     if (!directory.is_provisioned()) return Presence::kUnknown;
     if (!port::may_exist(disk, directory.path())) return Presence::kMissing;
     if (!directory.exists()) return Presence::kUnknown;
     // On a full disk this is done at the next start.
-    static_cast<void>(is_installing ? Result<>() : directory.label());
+    if (!is_installing) static_cast<void>(is_current ? directory.label() : directory.remember());
     return Presence::kPresent;
   };
   const std::string name(volume.name());

@@ -18,7 +18,7 @@ StrayVerdict judge_directory(const VolumeFacts& facts, const std::optional<Direc
     return has_left && saved->reclaim_policy == "Delete" ? StrayVerdict::kDeleted
                                                          : StrayVerdict::kOrphaned;
   const api::CopyAge age =
-      saved ? api::age_of_copy(saved->history, facts.history) : api::CopyAge::kUnknown;
+      saved ? api::age_of_copy(saved->history, facts.node, facts.history) : api::CopyAge::kUnknown;
   if (age == api::CopyAge::kOlder) return StrayVerdict::kOldCopy;
   return age == api::CopyAge::kNewer && !has_left ? StrayVerdict::kNewerCopy
                                                   : StrayVerdict::kOtherCopy;

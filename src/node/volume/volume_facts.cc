@@ -26,6 +26,7 @@ VolumeFacts volume_facts(const api::State& state, std::string_view node, std::st
   json::Tree node_tree;
   const json::Node root = object->parse(tree);
   if (!api::is_movable(root) || !api::transfer_of(root).is_over()) return facts;
+  facts.node = node;
   facts.history = api::data_history(root);
   facts.host = api::pinned_host(root);
   facts.ns = root["spec"]["claimRef"]["namespace"].string();

@@ -21,6 +21,7 @@ enum class VolumePlace : uint8_t {
 
 struct VolumeFacts {
   VolumePlace place = VolumePlace::kUnknown;
+  std::string node;     // this one
   std::string history;  // api::kDataHistory
   std::string host;     // of kElsewhere
   std::string ns;       // of its claim

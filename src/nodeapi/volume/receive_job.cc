@@ -215,16 +215,20 @@ Result<> ReceiveJob::check_claim_can_be_replaced() {
   return node::check_no_mount_below(disk_, path);
 }
 
-// A state that was restored from a backup may repeat this phase long after it has ended.
+// A state that was restored from a backup may repeat this phase long after it has ended. The owner
+// file tells that, and it is written before the phase ends, so that the data never seem older.
 Result<> ReceiveJob::install() {
+  const std::string owner_file = node::owner_file(store_.data_directory(), step_->volume);
   if (!staging_->check_sealed() && disk_.stat(step_->path)) {
-    const std::optional<node::DirectoryOwner> owner =
-        node::read_owner_file(disk_, node::owner_file(store_.data_directory(), step_->volume));
-    if (owner && has_word(owner->history, ',', step_->transfer.id)) return {};
+    const std::optional<node::DirectoryOwner> owner = node::read_owner_file(disk_, owner_file);
+    if (owner && contains(owner->history, step_->transfer.id)) return {};
   }
   TRY(staging_->install());
   TRY(forget_taken_source(store_, step_->transfer.source));
-  return keep_replaced_data();
+  TRY(keep_replaced_data());
+  if (step_->needs_directory || step_->is_replicated) return {};
+  TRY(disk_.make_directories(node::owner_file(store_.data_directory(), "")));
+  return disk_.replace_file(owner_file, step_->replaced.owner.text(), 0600);
 }
 
 // The size of a replicated claim is for its own files, so the node keeps those that were replaced.

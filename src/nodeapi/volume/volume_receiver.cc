@@ -39,7 +39,6 @@ void VolumeReceiver::reconcile() {
   if (!view.transfer.needs_target() || view.transfer.to != host_.name()) view.transfer = {};
   if (view.transfer.id != transfer_.id || view.transfer.phase != transfer_.phase)
     enter(view.transfer);
-  transfer_.ignores_budgets = view.transfer.ignores_budgets;  // A command may set it later.
   is_step_done_ = is_step_done_ || is_unknown;
   if (job_.is_pending() || directory_.is_opening() || is_reporting_ || host_.now() < retry_at_)
     return;
@@ -127,7 +126,7 @@ void VolumeReceiver::describe_volume(const VolumeView& view, ReceiveStep& step) 
   step.replaced.reason = node::kKeptReplaced;
   step.replaced.owner = node::DirectoryOwner::of_volume(volume);
   step.replaced.owner.volume = volume_;
-  step.replaced.kept_at = rfc3339(ports.clock.corrected_wall());
+  step.replaced.kept_at = rfc3339_micro(ports.clock.corrected_wall());
   if (spec["nfs"]) step.replaced.share = node::nfs_share({{}, volume});
 }
 
