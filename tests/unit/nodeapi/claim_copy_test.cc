@@ -238,7 +238,8 @@ TEST_F(ClaimCopy, AMountPointIsReplacedInPlaceThroughAnyPowerCut) {
       TRY(staging.prepare());
       node::StringSource bytes(whole);
       node::SpaceGuard space(disk, "/", {});
-      TRY(node::unpack_volume(bytes, *TRY(staging.open_copy()), space));
+      const std::unique_ptr<port::Tree> tree = TRY(staging.open_copy());
+      TRY(node::unpack_volume(bytes, *tree, space));
       TRY(staging.seal());
       phase = 1;
     }

@@ -67,7 +67,7 @@ TEST(TarFormats, EachPaxRecordOverridesItsOwnField) {
                                   {"gid=7", "f l 3 1:7 1000000000"},
                                   {"mtime=7.25", "f l 3 1:2 7250"},
                                   {"mtime=7.x", "f l 3 1:2 1000000000"},
-                                  {"mtime=-7", "f l 3 1:2 1000000000"}};
+                                  {"mtime=-7.25", "f l 3 1:2 -7250"}};
   for (const auto& [records, expected] : cases) {
     const TarEntry entry = read_between_others(pax_header(records) + file);
     EXPECT_EQ(join({entry.name, " ", entry.link, " ", std::to_string(entry.size), " ",
