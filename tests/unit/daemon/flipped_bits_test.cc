@@ -156,5 +156,25 @@ TEST_F(FlippedBitsTest, ARepairAndAnUnreadableObjectAreReported) {
   EXPECT_TRUE(contains(conditions(), "Retain"));
 }
 
+TEST(FlippedBitsInAClusterTest, AHiddenRowOfTheLeaderComesBackFromTheOthers) {
+  SimulatedCluster cluster;
+  ASSERT_NO_FATAL_FAILURE(cluster.form(3));
+  ASSERT_TRUE(cluster.write(cluster[0], "hidden"));
+  cluster.world.run_for(minutes(2));
+  port_sim::SimDisk& disk = cluster[0].machine().disk();
+  const std::string path = *store::current_state(cluster[0].config.data_dir + "/store", disk);
+  for (const std::string& file : {path, path + "-wal"}) {
+    const std::string bytes = *disk.read_file(file, 1 << 24);
+    const std::string_view key = "configmaps/default/hidden";
+    for (size_t at = bytes.find(key); at != bytes.npos; at = bytes.find(key, at + 1))
+      disk.flip_bits(file, at + key.size() - 1, 1);
+  }
+  cluster.world.run_for(minutes(2));
+  EXPECT_EQ(cluster.await_voters(3), "");
+  EXPECT_TRUE(cluster.has(cluster[0], "hidden"));
+  EXPECT_TRUE(contains(cluster.get(cluster[0], "/api/v1/nodes/gw0", {"status", "conditions"}),
+                       "StoreReplaced"));
+}
+
 }  // namespace
 }  // namespace coracle::daemon
