@@ -41,8 +41,8 @@ Result<> read_kept_list(VolumeApi& api, KeptList& list) {
   for (Document page; TRY(api.next_page("/api/v1/nodes", page));) {
     for (const json::Node node : page.root["items"]) {
       const bool is_ready = is_node_ready(node);
-      const Result<> added = is_ready ? add_kept_data(api, object_name(node), list.items)
-                                      : refused({"it is not ready"});
+      Result<> added = is_ready ? add_kept_data(api, object_name(node), list.items)
+                                : refused({"it is not ready"});
       if (!added && is_ready && api.session().status() == 403) return added;
       // A release that does not know the request keeps nothing.
       if (added || (is_ready && api.session().status() == 404)) continue;

@@ -178,11 +178,11 @@ constexpr Watch kWatches[] = {{&api::kPersistentVolumeClaim, wake_itself},
 bool has_pinned_node(const api::State& state, json::Node volume) {
   const std::string_view host = api::pinned_host(volume);
   bool found = false;
-  api::for_each(state, api::kNode, {}, [&](const api::ObjectRef& object) {
+  const bool is_complete = api::for_each(state, api::kNode, {}, [&](const api::ObjectRef& object) {
     json::Tree tree;
     if (!found) found = hostname_of(object->parse(tree)) == host;
   });
-  return found;
+  return found || !is_complete;
 }
 
 void place_local_volume(json::Node spec, std::string_view name, json::Node node) {

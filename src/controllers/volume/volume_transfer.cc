@@ -26,6 +26,7 @@ constexpr Duration kNewerCopyPoll = seconds(10);
 struct TransferPods {
   std::vector<api::ObjectRef> to_stop;
   std::string ending;  // The name of one that is terminating.
+  bool is_complete = true;
 };
 
 // A Pod that only waits for the lock is deleted once, at the end, if it is on the wrong node. One
@@ -36,19 +37,19 @@ TransferPods find_transfer_pods(const Now& now,
   TransferPods pods;
   const json::Node claim = volume["spec"]["claimRef"];
   const std::string_view name = claim["name"].string();
-  api::for_each(now.state, api::kPod, claim["namespace"].string("default"),
-                [&](const api::ObjectRef& object) {
-                  if (!contains(object->text(), name)) return;
-                  const Parsed pod = parse(object);
-                  const bool must_end = transfer.is_installed()
-                                            ? api::node_of(*object) != transfer.to
-                                            : api::has_mounted_volumes(pod.node);
-                  if (!must_end || !api::is_bound_user(pod.node, name)) return;
-                  if (object->deleting())
-                    pods.ending = object->name();
-                  else
-                    pods.to_stop.push_back(object);
-                });
+  const auto take = [&](const api::ObjectRef& object) {
+    if (!contains(object->text(), name)) return;
+    const Parsed pod = parse(object);
+    const bool must_end = transfer.is_installed() ? api::node_of(*object) != transfer.to
+                                                  : api::has_mounted_volumes(pod.node);
+    if (!must_end || !api::is_bound_user(pod.node, name)) return;
+    if (object->deleting())
+      pods.ending = object->name();
+    else
+      pods.to_stop.push_back(object);
+  };
+  pods.is_complete =
+      api::for_each(now.state, api::kPod, claim["namespace"].string("default"), take);
   return pods;
 }
 
@@ -104,6 +105,7 @@ std::string stop_claim_users(const Now& now,
   if (is_copying) return {};
   for (const api::ObjectRef& pod : pods.to_stop)
     plan.calls.push_back(evicts ? eviction_call(*pod) : delete_call(*pod));
+  if (is_shared && !pods.is_complete) return "a Pod of the namespace cannot be read";
   if (!is_shared || (pods.to_stop.empty() && pods.ending.empty())) return {};
   return join(
       {"waiting for Pod ", pods.ending.empty() ? pods.to_stop[0]->name() : pods.ending, " to end"});

@@ -16,7 +16,8 @@ inline constexpr std::string_view kOldStorageProvisioner =
 inline constexpr std::string_view kClaimProtection = "kubernetes.io/pvc-protection";
 inline constexpr std::string_view kVolumeProtection = "kubernetes.io/pv-protection";
 
-bool has_pinned_node(const api::State& state, json::Node volume);  // of a local-path volume
+// Whether the Node of a local-path volume exists, or may exist but cannot be read.
+bool has_pinned_node(const api::State& state, json::Node volume);
 // Writes the path and the node affinity of the local-path volume `name` on that Node.
 void place_local_volume(json::Node spec, std::string_view name, json::Node node);
 

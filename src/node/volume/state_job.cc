@@ -34,13 +34,13 @@ bool StateJob::is_transfer_source(const std::string& id) {
   bool found = true;
   call_on_loop([&] {
     found = !node_.gate.is_confirmed();
-    api::for_each(node_.client.state(), api::kPersistentVolume, {},
-                  [&](const api::ObjectRef& each) {
-                    if (!contains(each->text(), id)) return;
-                    json::Tree tree;
-                    const api::VolumeTransfer transfer = api::transfer_of(each->parse(tree));
-                    found = found || (transfer.source == id && transfer.needs_target());
-                  });
+    const auto check = [&](const api::ObjectRef& each) {
+      if (!contains(each->text(), id)) return;
+      json::Tree tree;
+      const api::VolumeTransfer transfer = api::transfer_of(each->parse(tree));
+      found = found || (transfer.source == id && transfer.needs_target());
+    };
+    if (!api::for_each(node_.client.state(), api::kPersistentVolume, {}, check)) found = true;
   });
   return found;
 }

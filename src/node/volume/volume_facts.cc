@@ -41,12 +41,13 @@ VolumeFacts volume_facts(const api::State& state, std::string_view node, std::st
 bool is_named_by_other_volume(const api::State& state, std::string_view directory) {
   const std::string end = join({"/storage/", directory});
   bool found = false;
-  api::for_each(state, api::kPersistentVolume, {}, [&](const api::ObjectRef& volume) {
-    if (volume->name() == directory || !contains(volume->text(), end)) return;
-    for (const std::string_view type : {"local", "hostPath"})
-      found = found || contains(api::skim(volume->text(), {"spec", type, "path"}), end);
-  });
-  return found;
+  const bool is_complete =
+      api::for_each(state, api::kPersistentVolume, {}, [&](const api::ObjectRef& volume) {
+        if (volume->name() == directory || !contains(volume->text(), end)) return;
+        for (const std::string_view type : {"local", "hostPath"})
+          found = found || contains(api::skim(volume->text(), {"spec", type, "path"}), end);
+      });
+  return found || !is_complete;
 }
 
 }  // namespace coracle::node

@@ -42,7 +42,7 @@ Result<> stage_kept_data(const node::KeptStore& store,
                          const std::string& id,
                          const RecoveryTarget& target) {
   port::Disk& disk = store.disk();
-  const Error gone = fail(Code::kNotFound, join({"this node no longer keeps the data ", id}));
+  Error gone = fail(Code::kNotFound, join({"this node no longer keeps the data ", id}));
   if (!node::is_kept_id(id) && (!id.starts_with("pvc-") || id.find('/') != std::string::npos))
     return gone;
   TRY(store.pin(id));
