@@ -139,6 +139,28 @@ TEST_F(PrivilegesTest, ANodeMarksTheDirectoryOfItsVolumeAndPublishesItsOwnSlices
   expect(admit_node_write);
 }
 
+TEST_F(PrivilegesTest, ANodeOffersOnlyItsOwnCopyAndYieldsOnlyItsOwnVolume) {
+  state.put(api::kNode, "x", "metadata: {labels: {a: b}}");
+  // The label of the volume's node, the new annotations, and whether node x may write them.
+  const char* const cases[][3] = {
+      {"other", "coracle.io/newer-copy: x", ""},
+      {"other", "coracle.io/newer-copy: z", "can only"},
+      {"other", "coracle.io/directory-missing: 'true'", "can only"},
+      {"other", "coracle.io/newer-copy: x, coracle.io/directory-missing: 'true'", "can only"},
+      {"a", "coracle.io/directory-missing: 'true'", ""},
+      {"a", "coracle.io/data-history: 0a", "can only"}};
+  for (const auto& [label, annotations, refusal] : cases) {
+    SCOPED_TRACE(annotations);
+    updating(api::kPersistentVolume,
+             join({"metadata: {annotations: {pv.kubernetes.io/provisioned-by: ",
+                   "coracle.io/local-path}}, spec: {local: {path: /v}, nodeAffinity: {required: ",
+                   "{nodeSelectorTerms: [{matchExpressions: [{operator: Exists, key: ", label,
+                   "}]}]}}}"}),
+             join({"metadata: {annotations: {", annotations, "}}"}));
+    expect(admit_node_write, refusal);
+  }
+}
+
 TEST_F(PrivilegesTest, ANodeRequestsTokensForItsPodsAndTheirDrivers) {
   state.put(api::kPod, "ns/far");
   state.put(api::kPod, "ns/p", R"(spec: {nodeName: x, volumes: [{emptyDir: {}}, {csi: {driver: a}},
