@@ -74,6 +74,9 @@ class File {
   // The first range from `offset` on that is no hole. Its size is 0 if there is none.
   virtual Result<Extent> next_data(uint64_t offset) = 0;
   virtual Result<> punch_hole(Extent hole) = 0;  // Not every file system can.
+  // Shares all blocks of `source` with this file from `offset` on, which is a multiple of 64 KiB
+  // and not before its end. It fails unless both are on one file system with reflinks.
+  virtual Result<> clone_from(File& source, uint64_t offset) = 0;
   // Sets the owner, the permission bits and the modification time from `wanted`.
   virtual Result<> set_metadata(const FileStat& wanted) = 0;
 };
@@ -128,6 +131,7 @@ struct Space {
   uint64_t inodes = 0;
   uint64_t inodes_free = 0;
   bool read_only = false;
+  bool is_in_memory = false;
 };
 
 class Disk {
@@ -136,6 +140,8 @@ class Disk {
   virtual Result<std::unique_ptr<File>> open(const std::string& path,
                                              OpenMode mode,
                                              uint32_t permissions = 0600) = 0;
+  // A file without a name on the file system of `directory`. It vanishes when it is closed.
+  virtual Result<std::unique_ptr<File>> open_temporary(const std::string& directory) = 0;
   virtual Result<std::unique_ptr<Tree>> tree(const std::string& path) = 0;
   virtual Result<std::string> read_file(const std::string& path,
                                         size_t bytes_max = 4 * 1024 * 1024) = 0;

@@ -5,8 +5,10 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <sys/statvfs.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/blocking.h"
@@ -55,6 +57,13 @@ Result<std::unique_ptr<port::File>> RealDisk::open(const std::string& path,
   Fd fd(::open(path.c_str(), open_flags(mode), permissions));
   if (!fd.valid()) return os_error(errno, path);
   return new_file(std::move(fd), mode, path);
+}
+
+Result<std::unique_ptr<port::File>> RealDisk::open_temporary(const std::string& directory) {
+  before_blocking_call("open_temporary", directory);
+  Fd fd(::open(directory.c_str(), O_TMPFILE | O_EXCL | O_RDWR | O_CLOEXEC, 0600));
+  if (!fd.valid()) return os_error(errno, directory);
+  return new_file(std::move(fd), port::OpenMode::kReadWrite, "a temporary file in " + directory);
 }
 
 Result<std::unique_ptr<port::Tree>> RealDisk::tree(const std::string& path) {
@@ -178,9 +187,16 @@ Result<std::vector<std::string>> RealDisk::list(const std::string& path) {
 Result<port::Space> RealDisk::space(const std::string& path) {
   struct statvfs found;
   if (::statvfs(path.c_str(), &found) != 0) return os_error(errno, path);
+  struct statfs kind {};
+  if (::statfs(path.c_str(), &kind) != 0) return os_error(errno, path);
+  const auto type = static_cast<uint32_t>(kind.f_type);
   const uint64_t unit = found.f_frsize;
-  return port::Space{found.f_blocks * unit, found.f_bavail * unit, found.f_files, found.f_ffree,
-                     (found.f_flag & ST_RDONLY) != 0};
+  return port::Space{found.f_blocks * unit,
+                     found.f_bavail * unit,
+                     found.f_files,
+                     found.f_ffree,
+                     (found.f_flag & ST_RDONLY) != 0,
+                     type == TMPFS_MAGIC || type == RAMFS_MAGIC};
 }
 
 }  // namespace coracle::port_linux

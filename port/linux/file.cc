@@ -6,8 +6,10 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <linux/magic.h>
 #include <sys/auxv.h>
+#include <sys/ioctl.h>
 #include <sys/sysmacros.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -41,6 +43,7 @@ class RealFile : public port::File {
   void drop_cache() override { ::posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_DONTNEED); }
   Result<port::Extent> next_data(uint64_t offset) override;
   Result<> punch_hole(port::Extent hole) override;
+  Result<> clone_from(port::File& source, uint64_t offset) override;
   Result<> set_metadata(const port::FileStat& wanted) override;
 
  private:
@@ -138,6 +141,15 @@ Result<> RealFile::punch_hole(port::Extent hole) {
   if (::fallocate(fd_.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
                   static_cast<off_t>(hole.offset), static_cast<off_t>(hole.size)) != 0)
     return os_error(errno, path_);
+  return {};
+}
+
+Result<> RealFile::clone_from(port::File& source, uint64_t offset) {
+  before_blocking_call("clone_from", path_);
+  file_clone_range range{};  // Its length 0 means: to the end.
+  range.src_fd = static_cast<RealFile&>(source).fd_.get();
+  range.dest_offset = offset;
+  if (::ioctl(fd_.get(), FICLONERANGE, &range) != 0) return os_error(errno, path_);
   return {};
 }
 

@@ -52,6 +52,9 @@ class SimFile : public port::File {
     return port::Extent{offset, std::max(TRY(size()), offset) - offset};
   }
   Result<> punch_hole(port::Extent) override { return fail(Code::kIo, "holes are not simulated"); }
+  Result<> clone_from(port::File&, uint64_t) override {
+    return fail(Code::kIo, "reflinks are not simulated");
+  }
   Result<> set_metadata(const port::FileStat& wanted) override {
     TRY(alive());
     node_.uid = wanted.uid;
@@ -168,6 +171,13 @@ Result<std::unique_ptr<port::File>> SimDisk::open(const std::string& path,
                                                   port::OpenMode mode,
                                                   uint32_t permissions) {
   return open_place(platter_, TRY(find(path)), mode, permissions);
+}
+
+Result<std::unique_ptr<port::File>> SimDisk::open_temporary(const std::string& directory) {
+  const std::string path = directory + "/.temporary";
+  std::unique_ptr<port::File> file = TRY(open(path, port::OpenMode::kTruncate, 0600));
+  TRY(remove(path));
+  return file;
 }
 
 Result<std::unique_ptr<port::Tree>> SimDisk::tree(const std::string& path) {

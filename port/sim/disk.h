@@ -23,6 +23,7 @@ class SimDisk : public port::Disk {
   Result<std::unique_ptr<port::File>> open(const std::string& path,
                                            port::OpenMode mode,
                                            uint32_t permissions) override;
+  Result<std::unique_ptr<port::File>> open_temporary(const std::string& directory) override;
   Result<std::unique_ptr<port::Tree>> tree(const std::string& path) override;
   Result<std::string> read_file(const std::string& path, size_t bytes_max) override;
   Result<> write_file(const std::string& path,
