@@ -7,12 +7,12 @@
 
 namespace coracle::pki {
 
-class Sha256::State {
+class Digest::State {
  public:
-  State() {
+  explicit State(mbedtls_md_type_t type) : info_(mbedtls_md_info_from_type(type)) {
     initialize_library();
     mbedtls_md_init(&context_);
-    ASSERT(mbedtls_md_setup(&context_, mbedtls_md_info_from_type(MBEDTLS_MD_SHA256), 0) == 0);
+    ASSERT(mbedtls_md_setup(&context_, info_, 0) == 0);
     ASSERT(mbedtls_md_starts(&context_) == 0);
   }
   ~State() { mbedtls_md_free(&context_); }
@@ -26,19 +26,22 @@ class Sha256::State {
   std::string finish() {
     unsigned char out[32];
     ASSERT(mbedtls_md_finish(&context_, out) == 0);
-    return {reinterpret_cast<const char*>(out), sizeof out};
+    return {reinterpret_cast<const char*>(out), mbedtls_md_get_size(info_)};
   }
 
  private:
+  const mbedtls_md_info_t* info_;
   mbedtls_md_context_t context_;
 };
 
-Sha256::Sha256() : state_(std::make_unique<State>()) {}
-Sha256::~Sha256() = default;
-void Sha256::add(std::string_view bytes) {
+Digest::Digest(Algorithm algorithm)
+    : state_(std::make_unique<State>(algorithm == Algorithm::kMd5 ? MBEDTLS_MD_MD5
+                                                                  : MBEDTLS_MD_SHA256)) {}
+Digest::~Digest() = default;
+void Digest::add(std::string_view bytes) {
   state_->add(bytes);
 }
-std::string Sha256::finish() {
+std::string Digest::finish() {
   return state_->finish();
 }
 

@@ -8,18 +8,30 @@
 
 namespace coracle::pki {
 
-class Sha256 {
+class Digest {
  public:
-  Sha256();
-  ~Sha256();
-  Sha256(const Sha256&) = delete;
-  Sha256& operator=(const Sha256&) = delete;
+  ~Digest();
+  Digest(const Digest&) = delete;
+  Digest& operator=(const Digest&) = delete;
   void add(std::string_view bytes);
-  std::string finish();  // 32 raw bytes; once
+  std::string finish();  // raw bytes; once
+
+ protected:
+  enum class Algorithm : unsigned char { kSha256, kMd5 };
+  explicit Digest(Algorithm algorithm);
 
  private:
   class State;
   std::unique_ptr<State> state_;
+};
+
+struct Sha256 : Digest {
+  Sha256() : Digest(Algorithm::kSha256) {}
+};
+
+// It is only for protocols that demand it as a checksum.
+struct Md5 : Digest {
+  Md5() : Digest(Algorithm::kMd5) {}
 };
 
 std::string sha256(std::string_view bytes);                            // 32 raw bytes
