@@ -47,6 +47,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   void volumes_changed();                       // those that drivers mount
   void remount();  // Stops it at once, remounts its volumes, and starts it again.
   void restart_sandbox(std::string_view cause);  // within its grace period
+  void set_probes_paused(bool is_paused) { probes_.set_paused(is_paused); }  // while it is frozen
   void renew_tokens();
   bool is_renewing_tokens() const;
   enum class Logs : uint8_t { kKeep, kRemove };

@@ -23,6 +23,13 @@ void PodProbes::start_probe(size_t index, json::Node container, ProbeType type) 
   probes_.push_back(std::make_unique<Probe>(
       container, ProbePlace{sandbox_.attempt_place(index), type, context_.place().pod_ip()},
       listener));
+  probes_.back()->set_paused(is_paused_);
+}
+
+void PodProbes::set_paused(bool is_paused) {
+  is_paused_ = is_paused;
+  for (const std::unique_ptr<Probe>& probe : probes_)
+    probe->set_paused(is_paused);
 }
 
 // A container that was told to stop may still say that it takes no more requests.

@@ -18,6 +18,7 @@ class PodProbes final : ProbeListener {
 
   void start(size_t index, json::Node pod);
   void stop(size_t index);
+  void set_paused(bool is_paused);  // also those that start meanwhile
   void stop_all() { probes_.clear(); }
   void take_readiness(json::Node status);
   void begin_step() { stopped_.clear(); }
@@ -35,6 +36,7 @@ class PodProbes final : ProbeListener {
   PodSandbox& sandbox_;
   std::vector<std::unique_ptr<Probe>> probes_;
   std::vector<std::unique_ptr<Probe>> stopped_;  // until the next step: one may be calling
+  bool is_paused_ = false;
 };
 
 }  // namespace coracle::node

@@ -41,9 +41,14 @@ Probe::Probe(json::Node container, ProbePlace place, ProbeListener& listener)
   timer_->arm(place_.attempt.clock.now() + (delay > 0 ? seconds(delay) : kFirstProbeAfter));
 }
 
+void Probe::set_paused(bool is_paused) {
+  is_paused_ = is_paused;
+  if (is_paused) attempt_.reset();
+}
+
 void Probe::on_alarm(port::Timer&) {
   timer_->arm(place_.attempt.clock.now() + period_);
-  if (attempt_ != nullptr) return;
+  if (attempt_ != nullptr || is_paused_) return;
   Attempt::Done& done = *this;
   attempt_ = begin_attempt(place_.attempt, deed_, timeout_, done);
 }

@@ -37,6 +37,9 @@ struct ProbePlace {
 class Probe final : Attempt::Done, port::Alarm {
  public:
   Probe(json::Node container, ProbePlace place, ProbeListener& listener);
+  // A pause ends the attempt that is under way, and leaves the verdict and the counts as they are.
+  void set_paused(bool is_paused);
+
   ProbeType type() const { return place_.type; }
   size_t container() const { return place_.attempt.container; }
   uint64_t successes() const { return successes_; }
@@ -56,6 +59,7 @@ class Probe final : Attempt::Done, port::Alarm {
   int64_t run_ = 0;  // > 0: successes in a row, < 0: failures
   uint64_t successes_ = 0;
   uint64_t failures_ = 0;
+  bool is_paused_ = false;
   int verdict_ = 0;  // 0: none yet
   std::unique_ptr<Attempt> attempt_;
   std::unique_ptr<port::Timer> timer_;

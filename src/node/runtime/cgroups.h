@@ -32,6 +32,7 @@ class Cgroups {
   // A CRI runtime names the group itself. `container` is "<name>-<attempt>".
   void name_container(std::string_view uid, std::string_view container, std::string group);
   std::string directory(std::string_view path) const { return file("pids", path, {}); }
+  std::string freezer_directory(std::string_view path) const { return file("freezer", path, {}); }
   bool had_oom_kill(const std::string& path) const;
   uint64_t processes(const std::string& path) const;  // and their threads
   api::Usage usage(const std::string& path) const;    // of CPU only the counter
