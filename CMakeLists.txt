@@ -139,7 +139,7 @@ function(unity name variable)
   if(NOT CORACLE_UNITY OR NOT PYTHON3)
     return()
   endif()
-  set(separate ${hot_sources} src/config/release.cc)
+  set(separate ${hot_sources} src/config/release.cc src/pki/stream_cipher.cc)
   foreach(source ${${variable}})
     get_filename_component(source ${source} ABSOLUTE)
     file(RELATIVE_PATH source ${PROJECT_SOURCE_DIR} ${source})
@@ -197,7 +197,8 @@ room(node src/node grpc api cel http json pki base PkgConfig::ZLIB PkgConfig::ZS
 room(config src/config node store api json base)
 room(cluster src/cluster config client store api http pki json base)
 room(nodeapi src/nodeapi cluster config node streams client api http pki base)
-room(control src/control cluster config node store api json port_linux base)
+room(backup src/backup nodeapi cluster config node store api http pki json base PkgConfig::ZSTD)
+room(control src/control backup cluster config node store api json port_linux base)
 room(cli src/cli control nodeapi cluster config node store pki json port_linux base)
 include(tools/cmake/page_files.cmake)
 room(daemon src/daemon control nodeapi cluster config proxy node apiserver peer controllers scheduler port_linux)
@@ -213,7 +214,7 @@ target_precompile_headers(api PRIVATE ${USUAL_HEADERS} ${BASE_HEADERS} src/api/k
 foreach(name budget json raft http grpc pki cel peer port_linux port_sim)
   target_precompile_headers(${name} REUSE_FROM base)
 endforeach()
-foreach(name streams client store apiserver controllers scheduler proxy node config cluster nodeapi control cli daemon)
+foreach(name streams client store apiserver controllers scheduler proxy node config cluster nodeapi backup control cli daemon)
   target_precompile_headers(${name} REUSE_FROM api)
 endforeach()
 
@@ -223,7 +224,7 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/src/daemon/main.cc)
   # The linker lays out code in this order, and the kernel maps 64 KiB or more around each page that is used. What only a server
   # runs therefore comes last, where an agent never maps it.
   set(daemon_libraries daemon cli control nodeapi cluster config streams client proxy node api http pki json port_linux budget base
-    apiserver peer store controllers scheduler raft)
+    apiserver peer store controllers scheduler raft backup)
   target_link_libraries(daemon_objects PRIVATE ${daemon_libraries})
   target_link_libraries(coracle PRIVATE ${daemon_libraries})
   # Of the compiler's runtime only operator new and parts of the containers are used, 80 KiB. The shared libraries take 1.1 MiB of RSS.

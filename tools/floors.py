@@ -35,11 +35,23 @@ MAY_INCLUDE = {module: set(allowed.split()) for module, allowed in {
     "config": "base port budget json api store node",
     "cluster": "base port budget json http pki api store client config",
     "nodeapi": "base port budget json http pki api client streams node config cluster store/replication/membership.h",
-    "control": "base port port/linux json api store node config cluster",
-    "cli": "base port port/linux json http pki api store node config cluster nodeapi/volume/tar_header.h control",
+    # A feature has a layer for each place where its code runs.
+    "backup/repository": "base port json pki node",
+    "backup/s3": "base port http pki backup/repository",
+    "backup/parts": "base pki store backup/repository backup/s3",
+    "backup/api": "base port json http pki cel api store node config cluster nodeapi/volume/tar_header.h backup/repository backup/s3 "
+                  "backup/parts",
+    "backup/node": "base port budget http pki api node cluster nodeapi backup/repository backup/api",
+    "backup/controller": "base port json http api store client streams node config cluster nodeapi/volume/sync_wire.h backup/repository "
+                         "backup/parts backup/api backup/node",
+    "control": "base port port/linux json api store node config cluster backup/controller",
+    "cli": "base port port/linux json http pki api store node config cluster nodeapi/volume/tar_header.h control "
+           "backup/api backup/parts backup/controller",
     "daemon": "base port port/linux budget http pki api store client streams peer apiserver controllers scheduler proxy node config cluster "
-              "nodeapi control cli",
+              "nodeapi backup/node backup/controller control cli",
 }.items()}
+
+FEATURES = {"backup"}
 
 LIBRARY_ROOMS = {
     r"yaml\.h": {"src/json"},
@@ -48,7 +60,7 @@ LIBRARY_ROOMS = {
     r"mbedtls/|psa/": {"src/http", "src/pki"},
     r"nghttp2/": {"src/http"},
     r"zlib\.h": {"src/http", "src/node", "src/store"},
-    r"zstd": {"src/node"},
+    r"zstd": {"src/node", "src/backup"},
 }
 OS_HEADERS = re.compile(r"sys/|unistd\.h|fcntl\.h|sched\.h|signal\.h|pthread\.h|netinet/|arpa/|net/if|dirent\.h|poll\.h|thread$|mutex$|atomic$|condition_variable$|filesystem$")
 OS_HEADER_EXCEPTIONS = {
@@ -85,6 +97,8 @@ COLUMNS = 120
 
 def room_of(path):
     parts = path.split("/")
+    if parts[0] == "src" and parts[1] in FEATURES:
+        return "/".join(parts[1:3]) if len(parts) > 3 else None
     if parts[0] == "src" and path != "src/README.md":
         return parts[1]
     if parts[0] == "port":
@@ -121,7 +135,7 @@ def check_modules(files, errors):
     for module in sorted({room_of(path) for path in files} - {None}):
         if module not in MAY_INCLUDE:
             errors.append(f"{module}: unknown module; add a row to MAY_INCLUDE in tools/floors.py")
-        elif not module.startswith("port") and not os.path.exists(f"src/{module}/README.md"):
+        elif not module.startswith("port") and not os.path.exists(f"src/{module.split('/')[0]}/README.md"):
             errors.append(f"src/{module}/README.md: missing")
 
 

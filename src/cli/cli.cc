@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "cli/backup/backup_source.h"
 #include "cli/command_table.h"
 #include "cli/daemon_start.h"
 #include "cli/help_text.h"
@@ -46,6 +47,13 @@ Result<> check_invocation(const Verb& verb, const Arguments& arguments) {
               join({"flag --output (-o) is not supported by `", synopsis(verb, *form), "`"}));
 }
 
+// A file or a place of backups is opened on this machine, unless a claim is restored from it.
+bool reads_own_backups(const Verb& verb, std::span<const std::string> operands) {
+  if (verb.name != "backup" || operands.size() != 2) return false;
+  if (operands[0] == "verify") return !names_backup_of_cluster(operands[1]);
+  return operands[0] == "list" && operands[1].find('/') != std::string::npos;
+}
+
 // `words` are the arguments as the user wrote them.
 Result<int> run_api_command(const Verb& verb,
                             Arguments arguments,
@@ -56,7 +64,8 @@ Result<int> run_api_command(const Verb& verb,
       api::find_remote_command(api::RemoteCommand{verb.name, form.subcommand, {}}.name());
   if (is_given(config, "node") && config.node.empty())
     return fail(Code::kBadRequest, "flag --node needs the name of a node");
-  if (form.is_local && (!config.node.empty() || !config.context.empty()))
+  const bool is_local = form.is_local || reads_own_backups(verb, arguments.positional);
+  if (is_local && (!config.node.empty() || !config.context.empty()))
     return fail(Code::kBadRequest,
                 join({"`", synopsis(verb, form), "` works only on this machine's files"}));
   // In a device's configuration, `server` is the one to join.
@@ -65,8 +74,7 @@ Result<int> run_api_command(const Verb& verb,
     std::erase(config.given, "server");
   }
   port_linux::RealDisk disk;
-  if (form.is_local || !uses_user_kubeconfig(disk, config, command, words))
-    return verb.run(arguments);
+  if (is_local || !uses_user_kubeconfig(disk, config, command, words)) return verb.run(arguments);
   if (!is_given(config, "kubeconfig") && !default_kubeconfigs(disk).empty())
     config.kubeconfig.clear();
   if (command == nullptr) return verb.run(arguments);

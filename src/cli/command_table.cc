@@ -30,7 +30,13 @@ constexpr Form kSecretsForms[] = {
 };
 constexpr Form kBackupForms[] = {
     {"", "FILE", "save a snapshot of the cluster state to FILE; - is standard output"},
-    {"verify", "FILE", "check that a backup is intact and can be decrypted", kHasJson, kIsLocal},
+    {"now", "[CLAIM]", "back up CLAIM, or the state and all labelled claims, to the repository"},
+    {"list", "[CLAIM|PLACE]", "list the backups in the repository", kHasJson},
+    {"verify", "FILE|ID|PLACE",
+     "read a whole backup, and check that it is intact; the ID latest means the newest ones",
+     kHasJson},
+    {"restore", "CLAIM [ID|PLACE]", "replace the files of a claim with those of a backup"},
+    {"delete", "ID", "delete one backup from the repository"},
 };
 constexpr Form kCheckForms[] = {
     {"", "", "test the kernel, the data disk and the container runtime", kHasJson},
@@ -39,7 +45,7 @@ constexpr Form kCheckForms[] = {
 constexpr Form kNetworkForms[] = {
     {"check", "", "test the paths to all other nodes, a Service and DNS", kHasJson}};
 constexpr Form kSupportBundleForms[] = {{"", "[FILE]"}};
-constexpr Form kRestoreForms[] = {{"", "FILE"}};
+constexpr Form kRestoreForms[] = {{"", "FILE|PLACE [ID]"}};
 constexpr Form kTokenForms[] = {
     {"create", "", "create a join token and print it"},
     {"list", "", "list the join tokens, without their secrets", kHasJson},
@@ -113,17 +119,23 @@ constexpr Verb kVerbs[] = {
      run_leader},
     {"secrets", kSecretsForms, "rotate or export the key that encrypts Secrets",
      "The keys are in <data-dir>/pki/secrets.key.", kMember | kRemote, run_secrets},
-    {"backup", kBackupForms, "save a snapshot of the cluster state, or verify one",
-     "A server writes the backup while it keeps serving requests, with or "
-     "without quorum. Secrets, CAs and signing keys in the backup are encrypted with "
-     "<data-dir>/pki/secrets.key: keep a copy of that file elsewhere. `verify` needs no running "
-     "server.",
-     kMember | kBackupCommand | kListingCommand | kRemote, run_backup},
+    {"backup", kBackupForms, "take, list, verify and restore backups",
+     "With FILE, a server writes its state while it keeps serving requests, with or without "
+     "quorum. "
+     "Secrets, CAs and signing keys in it are encrypted with <data-dir>/pki/secrets.key: keep a "
+     "copy of that file elsewhere.\n"
+     "The other forms work on the cluster's repository, which etcd-s3 or backup-repository names. "
+     "They run on a server, so no data pass through this machine.\n"
+     "PLACE is s3://BUCKET/FOLDER or a directory, for another repository. With FILE or PLACE, "
+     "`verify` "
+     "and `list` need no running server.",
+     kMember | kBackupCommand | kClaimBackupCommand | kListingCommand | kRemote, run_backup},
     {"restore", kRestoreForms, "create a one-server cluster from a backup",
      "The server must be stopped and its data directory must contain no store. Only the backup and "
      "its secrets.key are needed. Former servers stop when they connect to the restored one; while "
      "they have a quorum, it starts only with --force.\n"
-     "FILE may be s3://BUCKET/FOLDER for the newest backup there, or the URL of one backup.",
+     "PLACE is s3://BUCKET/FOLDER or a directory of backups. Without an ID, the newest one is "
+     "restored.",
      kServer | kBackupCommand, run_restore},
     {"token", kTokenForms, "create, list and revoke join tokens",
      "`create` prints one line, the value for --token.", kToken | kListingCommand | kRemote,

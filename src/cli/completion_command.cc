@@ -33,7 +33,7 @@ std::vector<OperandPosition> operand_positions() {
   for (const Verb& verb : verbs()) {
     OperandPosition first{std::string(verb.name)};
     for (const Form& form : verb.forms) {
-      const bool takes_file = form.operands == "FILE";
+      const bool takes_file = form.operands.starts_with("FILE");
       if (form.operands == "[COMMAND]") first.words = commands;
       if (form.subcommand.empty()) {
         first.takes_file = takes_file;

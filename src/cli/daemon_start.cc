@@ -2,6 +2,7 @@
 #include "cli/daemon_start.h"
 
 #include "api/network/address_pool.h"
+#include "backup/api/s3_options.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cli/hardware_id.h"
@@ -22,7 +23,8 @@ namespace {
 Result<> prepare_daemon(std::string_view command, Config& config) {
   TRY(resolve_node_name(config));
   port_linux::Machine machine;
-  TRY(cluster::resolve_startup_options(command, config, machine.disk()));
+  TRY(cluster::resolve_startup_options(command, config, machine.disk(),
+                                       backup::resolve_backup_options));
   for (const std::string& why : config.skipped)
     LOG(kWarn, "config: an option is ignored", kv("error", why));
   for (const std::string& warning : config.warnings)
@@ -39,6 +41,7 @@ Result<> check_option_values(Config config) {
   if (!config.join.empty()) TRY(cluster::parse_join_addresses(config.join));
   if (config.role == "agent") return {};
   TRY(api::AddressPool::parse(config.load_balancer_pool).with("load-balancer-pool"));
+  TRY(backup::resolve_backup_options(config, machine.disk()));
   return control::check_backup_options(config);
 }
 

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `coracle volume`: checks the usage, and opens what the subcommands in volume/ work on.
+#include "cli/backup/commands.h"
 #include "cli/cli.h"
 #include "cli/command_table.h"
 #include "cli/printable.h"
-#include "cli/s3_source.h"
 #include "cli/status_device.h"
 #include "cli/volume/archive_upload.h"
 #include "cli/volume/commands.h"
+#include "port/linux/disk.h"
 
 namespace coracle::cli {
 namespace {
@@ -23,14 +24,9 @@ Result<> run_on_claim(VolumeApi& api, const std::vector<std::string>& words, con
   TRY(claim.load());
   if (words[0] == "move") return move_claim(api, claim, config);
   if (words[0] == "export" && is_s3_url(words[2]))
-    return fail(Code::kBadRequest,
-                "only scheduled backups go to S3; label the claim coracle.io/backup=true");
+    return fail(Code::kBadRequest, "use `coracle backup now CLAIM` for a backup in S3");
   if (words[0] == "export") return export_claim(api, claim, words[2]);
-  if (!is_s3_url(words[2]))
-    return import_claim(api, claim, TRY(open_archive_file(words[2])), config);
-  S3Source backup = TRY(open_claim_backup(api.machine(), config, words[2], ns, words[1]));
-  print_error("reading " + printable(backup.url) + "\n");
-  return import_claim(api, claim, {std::move(backup.bytes), backup.size}, config);
+  return import_claim(api, claim, TRY(open_archive_file(words[2])), config);
 }
 
 Result<> run_volume_subcommand(VolumeApi& api,
@@ -43,6 +39,17 @@ Result<> run_volume_subcommand(VolumeApi& api,
       .with("cannot " + words[0] + " " + words[1]);
 }
 
+// A machine without the cluster's secrets.key has a server read the bucket.
+Result<int> import_from_s3(Arguments arguments) {
+  const Config& config = arguments.config;
+  arguments.positional[0] = "restore";
+  port_linux::RealDisk disk;
+  if (!config.secrets_key.empty() ||
+      (disk.stat(config.data_dir + "/pki/secrets.key") && config.run_dir != "/dev/null"))
+    return restore_claim(arguments);
+  return run_on_server({}, std::move(arguments));
+}
+
 }  // namespace
 
 Result<int> run_volume(const Arguments& arguments) {
@@ -51,6 +58,7 @@ Result<int> run_volume(const Arguments& arguments) {
   if (std::ranges::count(words, "") > 0) return usage_error(*find_verb("volume"), words);
   if (words[0] != "import" && config.target_node.empty() == (words[0] == "move"))
     return fail(Code::kBadRequest, "move needs --to NODE, and only move and import take it");
+  if (words[0] == "import" && is_s3_url(words[2])) return import_from_s3(arguments);
   port_linux::Machine machine;
   if (config.kubeconfig == config.write_kubeconfig && !machine.disk().stat(config.kubeconfig))
     TRY(refuse_on_agent(machine.disk(), config));

@@ -112,6 +112,11 @@ struct Config : ClusterNetworks {
   std::string backup_dir;
   int64_t backup_retention = 0;
   std::string cluster_backup_interval;
+  std::string backup_repository;
+  std::string backup_keep_last;
+  std::string backup_keep_daily;
+  std::string backup_keep_weekly;
+  std::string backup_rate_limit;
   bool s3 = false;
   std::string s3_config_secret;
   std::string s3_bucket;
@@ -156,7 +161,7 @@ struct Config : ClusterNetworks {
   std::string hardware_digest;
   std::string fallback_node_name;
   // The Secret, in JSON, that stands for this server's S3 options; see
-  // cluster/offsite/s3_options.h.
+  // backup/api/s3_options.h.
   std::string s3_options_secret;
 };
 
@@ -186,6 +191,7 @@ enum Commands : uint32_t {
   kDeviceCommand = 262144,  // and takes --node
   kLogsCommand = 524288,
   kUiCommand = 1048576,
+  kClaimBackupCommand = 2097152,
 };
 
 struct Option {

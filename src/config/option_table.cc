@@ -271,7 +271,30 @@ constexpr Option kOptions[] = {
         .help("number of scheduled backups to keep"),
     OptionRow("cluster-backup-interval", "DURATION", &Config::cluster_backup_interval)
         .of(kServer)
-        .help("interval of uploads, and the default backup-interval; a cluster setting"),
+        .help("interval of the backups to the repository, and the default backup-interval; a "
+              "cluster setting"),
+    OptionRow("backup-repository", "[SERVER:]DIR|none", &Config::backup_repository)
+        .of(kServer)
+        .help("directory on another disk of this server, or of SERVER, that takes the backups "
+              "instead of a bucket; a cluster setting"),
+    OptionRow("backup-keep-last", "COUNT", &Config::backup_keep_last)
+        .of(kServer)
+        .computed_default("etcd-s3-retention, or backup-retention")
+        .help("newest backups to keep in the repository, of the state and of each claim; with 0, "
+              "none is ever removed; a cluster setting"),
+    OptionRow("backup-keep-daily", "COUNT", &Config::backup_keep_daily)
+        .of(kServer)
+        .computed_default("7")
+        .help("days whose last backup is also kept; a cluster setting"),
+    OptionRow("backup-keep-weekly", "COUNT", &Config::backup_keep_weekly)
+        .of(kServer)
+        .computed_default("4")
+        .help("weeks whose last backup is also kept; a cluster setting"),
+    OptionRow("backup-rate-limit", "BYTES", &Config::backup_rate_limit)
+        .of(kServer)
+        .computed_default("none")
+        .help("bytes a second to and from the repository, such as 100k; 0 for no limit; a cluster "
+              "setting"),
 
     OptionRow("etcd-s3", &Config::s3)
         .begins_group("Backups in S3")
@@ -331,7 +354,7 @@ constexpr Option kOptions[] = {
     OptionRow("etcd-s3-retention", "COUNT", &Config::s3_retention)
         .of(kServer)
         .computed_default("backup-retention; in a Secret, 5")
-        .help("uploads to keep"),
+        .help("newest backups to keep; with 0, none is ever removed"),
 
     OptionRow("cluster-cidr", "CIDR[,CIDR]", &Config::cluster_cidr)
         .begins_group("Network")
@@ -566,12 +589,13 @@ constexpr Option kOptions[] = {
         .computed_default("<data-dir>/pki/secrets.key")
         .help("key file that decrypts the backup"),
     OptionRow("force", &Config::force)
-        .of(kServer | kNodeCommand | kCertificateCommand | kVolumeCommand)
+        .of(kServer | kNodeCommand | kCertificateCommand | kVolumeCommand | kClaimBackupCommand)
         .help("with revoke: accept your own name or an unlisted one; with --finish: proceed "
               "although some "
               "nodes lack the new CA; with server and restore: replace former servers that still "
               "have a quorum, or create a cluster although another one expects this device; with "
-              "volume: give up the present data of the claim, and delete Pods that cannot return"),
+              "volume and backup restore: give up the present data of the claim, and delete Pods "
+              "that cannot return"),
 
     OptionRow("name", "NAME", &Config::image_name)
         .begins_group("Other flags")
@@ -584,19 +608,20 @@ constexpr Option kOptions[] = {
         .computed_default("the platform of this machine")
         .help("with load and unpack: platform to select, such as linux/arm/v7"),
     OptionRow("namespace", "NAME", &Config::claim_namespace)
-        .of(kVolumeCommand)
+        .of(kVolumeCommand | kClaimBackupCommand)
         .letter('n')
         .flag_only()
-        .computed_default("default; with ls and kept, all")
+        .computed_default("default; in listings, all")
         .help("namespace of the claim"),
     OptionRow("to", "NODE", &Config::target_node)
-        .of(kVolumeCommand)
+        .of(kVolumeCommand | kClaimBackupCommand)
         .flag_only()
-        .help("with move and import: node that gets the data"),
+        .help("with move, import and restore: node that gets the data"),
     OptionRow("disable-eviction", &Config::disable_eviction)
-        .of(kVolumeCommand)
+        .of(kVolumeCommand | kClaimBackupCommand)
         .flag_only()
-        .help("with move, import and recover: delete the claim's Pods although a disruption budget "
+        .help("with move, import, recover and restore: delete the claim's Pods although a "
+              "disruption budget "
               "forbids it; `move --force` implies this"),
     OptionRow("context", "NAME", &Config::context)
         .of(kApiCommand)

@@ -20,7 +20,8 @@ std::vector<std::string> option_values(const Config& config, const Option& optio
 
 std::string public_value(const Config& config, const Option& option) {
   for (const std::string_view suffix : {"token", "-key", "-proxy", "-arg"}) {
-    if (option.name.ends_with(suffix) && option.type != OptionType::kSwitch) return "REDACTED";
+    if (option.name.ends_with(suffix) && option.type != OptionType::kSwitch)
+      return std::string(kHiddenValue);
   }
   std::string text;
   for (const std::string& value : option_values(config, option))

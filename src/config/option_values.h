@@ -15,6 +15,8 @@ bool is_given(const Config& config, std::string_view option);  // by any source
 // One value, or those of a list.
 std::vector<std::string> option_values(const Config& config, const Option& option);
 
+inline constexpr std::string_view kHiddenValue = "REDACTED";
+
 // The values with commas between them, or a placeholder if they may be a credential.
 std::string public_value(const Config& config, const Option& option);
 

@@ -226,7 +226,7 @@ bool BackupDesk::take(uint64_t token, const std::vector<std::string>& words) {
     control_.answer(token, stream_ ? stream_->next(words[1]) : backup_stream_ended());
   } else if (!streams && words.size() == 1) {
     const std::string local = schedule_ ? join({"scheduled backup: ", schedule_line(), "\n"}) : "";
-    control_.answer(token, local + parts_->offsite.status_line());
+    control_.answer(token, local + parts_->repository.status_line());
   } else if (!streams && (!words[1].starts_with('/') || words[1].ends_with('/'))) {
     control_.answer(token, fail(Code::kBadRequest,
                                 "invalid backup path: expected the absolute path of a file"));

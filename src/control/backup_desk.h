@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "backup/controller/backup_controller.h"
 #include "cluster/cluster_files.h"
-#include "cluster/offsite/offsite_backups.h"
 #include "cluster/report/node_condition.h"
 #include "config/config.h"
 #include "control/backup_schedule.h"
@@ -34,7 +34,7 @@ class BackupDesk final : port::Alarm, store::ReadWaiter, api::Feed {
     port::JobQueues& queues;
     const Config& config;
     std::string node_name;
-    const cluster::OffsiteBackups& offsite;  // for the status
+    const backup::BackupController& repository;  // for the status
   };
 
   BackupDesk(ControlServer& control, port::Disk& disk);

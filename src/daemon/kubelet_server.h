@@ -6,6 +6,7 @@
 #include <string>
 
 #include "api/ports.h"
+#include "backup/node/node_handler.h"
 #include "daemon/platform.h"
 #include "http/server.h"
 #include "node/agent.h"
@@ -53,15 +54,20 @@ class KubeletServer {
   void serve_volumes(node::Agent& agent,
                      const std::string& ca_pem,
                      const pki::KeyAndCertificate& certificate) {
-    handler_.serve_volumes(std::make_unique<nodeapi::VolumeHandler>(nodeapi::VolumeHost{
-        agent.surroundings(), agent.volumes(), platform_.host_network(), ca_pem, certificate}));
+    const nodeapi::VolumeHost host{agent.surroundings(), agent.volumes(), platform_.host_network(),
+                                   ca_pem, certificate};
+    auto captures = std::make_unique<backup::NodeHandler>(host, platform_.freezer());
+    captures_ = captures.get();
+    handler_.serve_volumes(std::make_unique<nodeapi::VolumeHandler>(host), std::move(captures));
   }
+  backup::NodeHandler* captures() const { return captures_; }  // null before serve_volumes()
   void serve(node::Agent& agent) { handler_.open(agent); }
 
  private:
   Platform& platform_;
   const std::string node_name_;
   node::Updater* updater_ = nullptr;
+  backup::NodeHandler* captures_ = nullptr;
   nodeapi::LogSite handler_;
   http::Server http_;
 };

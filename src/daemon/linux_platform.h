@@ -9,6 +9,7 @@
 #include "control/runtime_version.h"
 #include "daemon/commands/command_processes.h"
 #include "daemon/platform.h"
+#include "port/linux/freezer.h"
 #include "port/linux/machine.h"
 #include "port/linux/netlink/isolated_network.h"
 #include "port/linux/service/watchdog.h"
@@ -25,6 +26,7 @@ class LinuxPlatform final : public Platform, port_linux::SignalEvents, port_linu
   budget::Budget& budget() override { return machine_.budget(); }
   port::DatagramNetwork& datagrams() override { return machine_.datagrams(); }
   port::FileWatcher& files() override { return machine_.files(); }
+  port::Freezer& freezer() override { return port_linux::cgroup_freezer(); }
   port::FrameNetwork& frames() override { return machine_.frames(); }
   port::HostNetwork& host_network() override { return machine_.host_network(); }
   port::Redirect& redirect() override { return machine_.redirect(); }

@@ -13,6 +13,7 @@
 #include "port/datagrams.h"
 #include "port/file_watch.h"
 #include "port/frames.h"
+#include "port/freezer.h"
 #include "port/host_network.h"
 #include "port/redirect.h"
 #include "streams/command_runner.h"
@@ -39,6 +40,7 @@ class Platform : public cluster::Host {
   virtual budget::Budget& budget() = 0;
   virtual port::DatagramNetwork& datagrams() = 0;
   virtual port::FileWatcher& files() = 0;
+  virtual port::Freezer& freezer() = 0;
   virtual port::FrameNetwork& frames() = 0;
   virtual port::HostNetwork& host_network() = 0;
   virtual port::Redirect& redirect() = 0;

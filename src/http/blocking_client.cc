@@ -31,8 +31,9 @@ Result<std::string> serialize(const ClientRequest& request, const std::optional<
       return fail(Code::kBadRequest, join({"control character in the header ", each.name}));
     out += join({each.name, ": ", each.value, "\r\n"});
   }
-  if (const size_t length = request.body.size() + request.borrowed_body.size(); length > 0)
-    out += join({"Content-Length: ", std::to_string(length), "\r\n"});
+  const uint64_t length =
+      request.streamed_body ? request.streamed_body->size() : request.body.size();
+  if (length > 0) out += join({"Content-Length: ", std::to_string(length), "\r\n"});
   return join({out, "\r\n", request.body});
 }
 
@@ -74,13 +75,13 @@ Result<ResponseHead> BlockingClient::send(const ClientRequest& request) {
   std::unique_ptr<BlockingConnection> connection = take_kept(request.url.origin());
   if (connection != nullptr) {
     connection->set_deadline(request.deadline);
-    Result<> exchanged = connection->exchange(bytes, head_only, request.borrowed_body);
+    Result<> exchanged = connection->exchange(bytes, head_only, request.streamed_body);
     if (!exchanged && exchanged.error().code == Code::kTimeout) return std::move(exchanged).error();
     if (!exchanged) connection.reset();
   }
   if (connection == nullptr) {
     connection = TRY(connect(request, proxy));
-    TRY(connection->exchange(bytes, head_only, request.borrowed_body));
+    TRY(connection->exchange(bytes, head_only, request.streamed_body));
   }
   ResponseHead head{connection->response().status(), connection->response().headers()};
   kept_.push_back({request.url.origin(), std::move(connection)});

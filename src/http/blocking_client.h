@@ -31,13 +31,23 @@ class TlsPolicy {
   ~TlsPolicy() = default;
 };
 
+// A body that need not be in memory. It is read again for each attempt.
+class RequestBody {
+ public:
+  virtual uint64_t size() const = 0;
+  virtual Result<> read_at(uint64_t offset, char* out, size_t bytes) = 0;
+
+ protected:
+  ~RequestBody() = default;
+};
+
 struct ClientRequest {
   std::string_view method = "GET";
   Url url;
   std::vector<Header> headers = {};
   std::string body = {};
-  std::string_view borrowed_body = {};  // instead of `body`; it is sent without a copy
-  std::optional<Mono> deadline = {};    // also for reading the response
+  RequestBody* streamed_body = nullptr;  // instead of `body`
+  std::optional<Mono> deadline = {};     // also for reading the response
 };
 
 struct ResponseHead {

@@ -12,6 +12,7 @@ namespace {
 constexpr Duration kIdleMax = seconds(15);  // NAT gateways drop idle connections silently
 constexpr Duration kHeadTimeMax = minutes(2);
 constexpr size_t kSendSliceBytes = 16 * 1024;
+constexpr uint64_t kSlowestUplinkBytesPerSecond = 2000;
 
 Error closed_early() {
   return fail(Code::kUnavailable, "the server closed the connection");
@@ -61,7 +62,7 @@ Result<bool> BlockingConnection::fill() {
 }
 
 Result<ResponseParser::Step> BlockingConnection::next_step() {
-  const Mono deadline = worker_.now() + kHeadTimeMax;
+  const Mono deadline = worker_.now() + kHeadTimeMax + upload_time_;
   while (true) {
     const ResponseParser::Step step = parser_.next(unparsed_, body_);
     if (step == ResponseParser::Step::kBad)
@@ -75,10 +76,10 @@ Result<ResponseParser::Step> BlockingConnection::next_step() {
 }
 
 Result<Duration> BlockingConnection::next_timeout() const {
-  if (!deadline_) return kStalledAfter;
+  if (!deadline_) return kStalledAfter + upload_time_;
   const Duration left = *deadline_ - worker_.now();
   if (left <= Duration{}) return fail(Code::kTimeout, "the request timed out");
-  return std::min(left, kStalledAfter);
+  return std::min(left, kStalledAfter + upload_time_);
 }
 
 Result<> BlockingConnection::send(std::string_view bytes) {
@@ -88,15 +89,19 @@ Result<> BlockingConnection::send(std::string_view bytes) {
   return socket_->send(tls_->take_output(), timeout);
 }
 
-Result<> BlockingConnection::exchange(std::string_view request,
-                                      bool head_only,
-                                      std::string_view body) {
+// A proxy or a modem may take a whole body at once, and stay silent while it passes that on.
+Result<> BlockingConnection::exchange(std::string_view request, bool head_only, RequestBody* body) {
   parser_.restart(head_only);
   complete_ = false;
   body_ = {};
+  const uint64_t size = body != nullptr ? body->size() : 0;
+  upload_time_ = seconds(static_cast<int64_t>(size / kSlowestUplinkBytesPerSecond));
   TRY(send(request));
-  for (size_t at = 0; at < body.size(); at += kSendSliceBytes) {
-    Result<> sent = send(body.substr(at, kSendSliceBytes));
+  std::string slice;
+  for (uint64_t at = 0; at < size; at += slice.size()) {
+    slice.resize(static_cast<size_t>(std::min<uint64_t>(kSendSliceBytes, size - at)));
+    TRY(body->read_at(at, slice.data(), slice.size()));
+    Result<> sent = send(slice);
     if (sent) continue;
     // A server that refuses a request may answer and close without reading the body.
     is_send_broken_ = true;

@@ -16,6 +16,8 @@ namespace coracle::http {
 // A connection fails with kTimeout when the peer neither sends nor takes anything for this long.
 inline constexpr Duration kStalledAfter = seconds(30);
 
+class RequestBody;
+
 class BlockingConnection {
  public:
   BlockingConnection(port::JobContext& worker, std::unique_ptr<port::Socket> socket)
@@ -25,7 +27,7 @@ class BlockingConnection {
   void set_deadline(std::optional<Mono> deadline) { deadline_ = deadline; }
   Result<> start_tls(std::shared_ptr<const TlsClientContext> context, Wall now);
   // Sends the request and reads the head of the response.
-  Result<> exchange(std::string_view request, bool head_only, std::string_view body = {});
+  Result<> exchange(std::string_view request, bool head_only, RequestBody* body = nullptr);
   Result<size_t> read_body(char* out, size_t bytes);  // 0: the body is complete
 
   const ResponseParser& response() const { return parser_; }
@@ -46,6 +48,7 @@ class BlockingConnection {
   std::string_view unparsed_;  // in plain_
   std::string_view body_;      // in plain_
   std::optional<Mono> deadline_;
+  Duration upload_time_;  // that buffers on the path may need to pass the request on
   bool is_send_broken_ = false;
   bool complete_ = false;
   Mono completed_at_;

@@ -106,7 +106,9 @@ void LogSite::share_images(std::unique_ptr<ImageHandler> images) {
   images_ = std::move(images);
 }
 
-void LogSite::serve_volumes(std::unique_ptr<VolumeHandler> volumes) {
+void LogSite::serve_volumes(std::unique_ptr<VolumeHandler> volumes,
+                            std::unique_ptr<ClaimContentHandler> contents) {
+  contents_ = std::move(contents);
   volumes_ = std::move(volumes);
 }
 
@@ -114,6 +116,8 @@ void LogSite::on_request(http::Request&& request, http::Response& response) {
   if (images_ != nullptr && ImageHandler::takes(request.path))
     return images_->on_request(std::move(request), response);
   const bool is_for_volumes = request.path.starts_with(api::kVolumesPath);
+  if (is_for_volumes && contents_ != nullptr && contents_->takes(request.path))
+    return contents_->on_request(std::move(request), response);
   if (is_for_volumes && volumes_ != nullptr)
     return volumes_->on_request(std::move(request), response);
   if (is_for_volumes && agent_ == nullptr)  // A refusal would end a move.
@@ -198,7 +202,7 @@ void LogSite::on_drained(http::Response& response) {
   sessions_.on_drained(response);
   if (system_logs_ != nullptr) system_logs_->on_drained(response);
   if (images_ != nullptr) images_->on_drained(response);
-  if (volumes_ != nullptr) volumes_->on_drained(response);
+  if (contents_ != nullptr) contents_->on_drained(response);
 }
 
 void LogSite::on_gone(http::Response& response) {
@@ -209,6 +213,7 @@ void LogSite::on_gone(http::Response& response) {
   if (system_logs_ != nullptr) system_logs_->on_gone(response);
   if (images_ != nullptr) images_->on_gone(response);
   if (volumes_ != nullptr) volumes_->on_gone(response);
+  if (contents_ != nullptr) contents_->on_gone(response);
 }
 
 }  // namespace coracle::nodeapi

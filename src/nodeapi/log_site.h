@@ -26,6 +26,13 @@ class NodePages;
 class SystemLogs;
 class VolumeHandler;
 
+// Takes those requests below api::kVolumesPath that read a claim at one instant.
+class ClaimContentHandler : public http::Site {
+ public:
+  virtual ~ClaimContentHandler() = default;
+  virtual bool takes(std::string_view path) const = 0;
+};
+
 class LogSite final : public http::Site, KubeletAuth::Listener {
  public:
   // `client` has the Pods of this node, and may create reviews.
@@ -40,7 +47,8 @@ class LogSite final : public http::Site, KubeletAuth::Listener {
     node_name_ = node_name;
   }
   void share_images(std::unique_ptr<ImageHandler> images);
-  void serve_volumes(std::unique_ptr<VolumeHandler> volumes);
+  void serve_volumes(std::unique_ptr<VolumeHandler> volumes,
+                     std::unique_ptr<ClaimContentHandler> contents);
   void on_request(http::Request&& request, http::Response& response) override;
   void on_drained(http::Response& response) override;
   void on_gone(http::Response& response) override;
@@ -71,6 +79,7 @@ class LogSite final : public http::Site, KubeletAuth::Listener {
   streams::AgentSessions sessions_;
   std::unique_ptr<ImageHandler> images_;
   std::unique_ptr<VolumeHandler> volumes_;
+  std::unique_ptr<ClaimContentHandler> contents_;
   std::map<http::Response*, std::unique_ptr<Tail>> tails_;
 };
 

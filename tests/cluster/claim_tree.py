@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""claim_tree.py fill|change|describe DIR: makes entries of every kind, changes them, or prints all that a copy must keep."""
+"""claim_tree.py fill|change|describe|describe-without-holes DIR
+
+It makes entries of every kind, changes them, or prints all that a copy must keep."""
 import hashlib
 import mmap
 import os
@@ -77,6 +79,8 @@ def digest(path):
     """Covers the places of the holes too."""
     total, end = hashlib.sha256(), 0
     with open(path, "rb", buffering=0) as file:
+        if sys.argv[1] == "describe-without-holes":
+            return hashlib.file_digest(file, "sha256").hexdigest()
         while True:
             try:
                 start = file.seek(end, os.SEEK_DATA)

@@ -49,6 +49,8 @@ boot() {
 # crash N: power off, without a word to anybody.
 crash() {
   kill -9 "$(cat "$WORK/h$1/init")" 2> /dev/null || true
+  # With cgroup v1, a frozen process dies only when it is thawed.
+  find "/sys/fs/cgroup/freezer/$CGROUP_PARENT-h$1" -name freezer.state -exec sh -c 'echo THAWED > "$0"' {} ';' 2> /dev/null || true
   # All its processes are dead by then, though some may wait to be reaped.
   for _ in $(seq 1 50); do
     grep -qs '^State:.*[RSD] ' "/proc/$(cat "$WORK/h$1/keeper")/status" || break

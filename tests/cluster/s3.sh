@@ -11,12 +11,7 @@ s3() {  # s3 METHOD PATH [CURL_OPTIONS...]
     -X "$1" "http://$S3_HOST:8333/site$2" "${@:3}"
 }
 s3_keys() { s3 GET "?list-type=2&prefix=${1//\//%2F}" | tr '<' '\n' | sed -n 's/^Key>//p'; }  # s3_keys PREFIX
-s3_backups() { s3_keys "$1" | sed -n '/\.backup$/p'; }
-s3_count() { s3_backups "$1" | wc -l; }
-s3_newest() { s3_backups "$1" | tail -n 1; }
-s3_number() { s3_newest "$1" | awk -F/ '{number = $NF + 0} END {print number + 0}'; }
-s3_has_number() { [ "$(s3_number "$1")" -ge "$2" ]; }
-await_uploads() { eventually 30 s3_has_number "$1" $(($(s3_number "$1") + $2)); }  # await_uploads SERIES COUNT
+s3_repository() { s3_keys "$1/restic-" | sed -n "s|\(.*\)/config$|s3:http://$S3_HOST:8333/site/\1|p"; }  # s3_repository FOLDER: as restic names them
 upload_problem_has() { node_condition "$1" BackupUploadFailed message | grep -- "$2"; }  # upload_problem_has N PATTERN
 restore_on() { host "$1" "$CORACLE" restore "${@:2}" --data-dir "$WORK/h$1/data" --node-name "h$1" "${S3_OPTIONS[@]}"; }
 

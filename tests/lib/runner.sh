@@ -16,12 +16,19 @@ use_build() {  # use_build DIRECTORY: absolute, or relative to the top of the tr
 # A runner defines this to download or build what it needs, because its namespaces have no network.
 prepare_suite() { :; }
 
+unpack_from_debian_12() {  # unpack_from_debian_12 DIRECTORY PACKAGE...: below build
+  "$TOP/tools/debian_unpack.sh" bookworm "$(dpkg --print-architecture)" "$TOP/build/$1" "${@:2}"
+}
+
 # A tool that cannot be fetched is reported by the cases that need it.
 fetch_tools_of_cases() {
   "$TOP/tools/clients.sh"
   ! cases_need 'prom\(tool\|etheus\)' || "$TOP/tools/prometheus.sh" || echo "Prometheus is missing" >&2
   ! cases_need traefik || "$TOP/tools/traefik.sh" || echo "Traefik is missing" >&2
   ! cases_need weed || "$TOP/tools/seaweedfs.sh" || echo "SeaweedFS is missing" >&2
+  ! cases_need restic || unpack_from_debian_12 restic 'restic!' || echo "restic is missing" >&2
+  ! cases_need pgbench || unpack_from_debian_12 postgresql postgresql-15 || echo "PostgreSQL is missing" >&2
+  ! cases_need mkfs.xfs || unpack_from_debian_12 xfsprogs xfsprogs || echo "xfsprogs are missing" >&2
   ! cases_need cosign || "$TOP/tools/cosign.sh" || echo "cosign is missing" >&2
   ! cases_need oidc-provider || "$TOP/tools/oidc_provider.sh" || echo "oidc-provider is missing" >&2
   ! cases_need trixie-containerd || "$TOP/tools/debian_unpack.sh" trixie "$(dpkg --print-architecture)" "$TOP/build/containerd-13" 'containerd!' ||
@@ -51,7 +58,7 @@ begin_suite() {
     prepare_suite
     enter_world "${RUNNER[@]}"
   fi
-  PATH=$TOP/build/cosign/bin:$PATH
+  PATH=${RESTIC_DIRECTORY:-$TOP/build/restic/usr/bin}:$TOP/build/cosign/bin:$PATH:$TOP/build/postgresql/usr/lib/postgresql/15/bin:$TOP/build/xfsprogs/sbin
   PATH=$TOP/build/prometheus/usr/bin:$TOP/build/traefik/bin:$TOP/build/seaweedfs/bin:$TOP/build/image-tools/bin:$PATH  # The machine may have other versions.
   find_helm
   enter_world "test-${WORK_NAME:-$1}"

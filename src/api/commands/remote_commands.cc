@@ -38,6 +38,11 @@ constexpr RemoteCommand kRemoteCommands[] = {
     {"node", "prepare-reboot", "wait timeout", Trait::kPerDevice},
     {"node", "cancel-reboot", "", Trait::kPerDevice, 1},
     {"backup", "", "", Trait::kReadOnly | Trait::kDownloads},
+    {"backup", "now", "namespace", 0, 1},
+    {"backup", "list", "namespace output", Trait::kReadOnly, 1},
+    {"backup", "verify", "", Trait::kReadOnly, 1},
+    {"backup", "restore", "namespace to force disable-eviction", 0, 2},
+    {"backup", "delete", "", 0, 1},
     {"image", "ls", "output", kInspects},
     {"image", "pull", "", Trait::kPerDevice, 1},
     {"image", "load", "name platform", Trait::kPerDevice | Trait::kUploads | Trait::kCleansUp},
@@ -85,7 +90,10 @@ Result<std::vector<std::string>> command_arguments(const RemoteCommand& command,
   for (const std::string& argument : given) {
     const bool is_allowed = argument.starts_with('-') ? is_allowed_flag(command, argument)
                                                       : ++operands <= command.operands_max;
-    if (!is_allowed || argument.find('\0') != std::string::npos)
+    const bool names_device_file = command.verb == "backup" &&
+                                   argument.find('/') != std::string::npos &&
+                                   !argument.starts_with("s3://");
+    if (!is_allowed || names_device_file || argument.find('\0') != std::string::npos)
       return fail(Code::kBadRequest,
                   join({"the command ", command.name(), " does not take \"", argument, "\""}));
     arguments.push_back(argument);

@@ -8,12 +8,12 @@
 
 #include "base/bytes.h"
 #include "cli/archive_file.h"
+#include "cli/backup/backup_source.h"
 #include "cli/cli.h"
 #include "cli/pause.h"
 #include "cli/progress_bar.h"
 #include "cli/remote/command_call.h"
 #include "cli/remote/terminal_text.h"
-#include "cli/s3_source.h"
 #include "config/option_values.h"
 #include "control/credential_handler.h"
 #include "json/tree.h"
@@ -65,15 +65,12 @@ CommandRequest command_request(const RemoteCommand& command, const Arguments& ar
   return request;
 }
 
-void use_kubeconfig_defaults(const ApiSession& session,
-                             const RemoteCommand& command,
-                             Config& config) {
+void use_kubeconfig_defaults(const ApiSession& session, bool names_claim, Config& config) {
   if (config.server.empty()) {
     config.server = session.url();
     config.given.emplace_back("server");
   }
-  if (config.claim_namespace.empty() && command.subcommand != "ls" &&
-      command.subcommand != "kept") {
+  if (config.claim_namespace.empty() && names_claim && !session.default_namespace().empty()) {
     config.claim_namespace = session.default_namespace();
     config.given.emplace_back("namespace");
   }
@@ -178,7 +175,7 @@ Result<std::optional<int>> call_device(const RemoteCommand& command, Arguments& 
   const std::unique_ptr<ApiSession> session = TRY(ApiSession::open(machine, connection));
   TRY(refuse_own_revocation(*session, command, arguments));
   pause(machine, {});  // The loop's time has stood still while a credential plugin ran.
-  use_kubeconfig_defaults(*session, command, config);
+  use_kubeconfig_defaults(*session, arguments.positional.size() > 1, config);
   CommandCall call(machine, *session, command_request(command, arguments));
   while (!call.has_started() && !call.is_over())
     machine.run();

@@ -16,6 +16,8 @@ constexpr size_t kRefusalBytesMax = 64 * 1024;
 }  // namespace
 
 Result<> ApiStream::open(const std::string& path, std::string_view upgrade) {
+  status_ = 0;
+  has_ended_ = false;
   client_ = api_.session().new_client();
   http::Request request = api_.session().new_request(upgrade.empty() ? "GET" : "POST", path);
   if (upgrade.empty()) {

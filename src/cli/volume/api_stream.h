@@ -17,6 +17,7 @@ class ApiStream final : http::DuplexEvents, port::Alarm {
 
   // A GET, or with `upgrade` a POST that switches to that protocol.
   Result<> open(const std::string& path, std::string_view upgrade = {});
+  int status() const { return status_; }
   Result<std::string> read();  // empty: the response is complete
   Result<> write(std::string_view bytes);
 

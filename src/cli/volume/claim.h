@@ -21,6 +21,7 @@ class Claim {
 
   const std::string& name() const { return name_; }
   const std::string& ns() const { return namespace_; }
+  json::Node object() const { return claim_.root; }
   json::Node volume() const { return volume_.root; }  // null while it is Pending
   bool is_replicated() const { return static_cast<bool>(volume()["spec"]["csi"]); }
   json::Node nodes() const { return nodes_.root["items"]; }

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include "backup/api/claim_settings.h"
+#include "backup/api/protocol.h"
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/progress_bar.h"
@@ -11,10 +13,23 @@ namespace coracle::cli {
 namespace {
 
 Error incomplete_export(VolumeApi& api, const Claim& claim, const Error& error) {
-  Document status;
-  static_cast<void>(api.get_status(claim.node_name(), object_name(claim.volume()), status));
-  const std::string_view cause = status.root["exportError"].string();
-  return refused({"the archive is incomplete: ", cause.empty() ? error.message : cause});
+  const Result<std::string> cause = api.session().get(
+      volume_route(claim.node_name(), object_name(claim.volume()), backup::kExportErrorRequest));
+  return refused(
+      {"the archive is incomplete: ", cause && !cause->empty() ? *cause : error.message});
+}
+
+// The node answers 202 until it has the claim's files as of one instant.
+Result<> open_export(VolumeApi& api, const Claim& claim, ApiStream& stream) {
+  const Duration freeze_limit = TRY(backup::claim_freeze_limit(claim.object()));
+  const std::string request =
+      join({backup::kArchiveRequest, "?id=", std::to_string(api.machine().random().next()),
+            "&freeze=", std::to_string(freeze_limit.ms())});
+  Result<> opened;
+  do {
+    opened = stream.open(volume_route(claim.node_name(), object_name(claim.volume()), request));
+  } while (!opened && stream.status() == 202);
+  return opened;
 }
 
 }  // namespace
@@ -26,7 +41,7 @@ Result<> export_claim(VolumeApi& api, Claim& claim, const std::string& path) {
   }
   TRY(claim.check_readable());
   ApiStream stream(api);
-  TRY(stream.open(volume_route(claim.node_name(), object_name(claim.volume()), "archive")));
+  TRY(open_export(api, claim, stream));
   ArchiveOutput output(path);
   TRY(output.open());
   uint64_t bytes = 0;

@@ -18,8 +18,10 @@ namespace {
 constexpr std::string_view kSettings[] = {
     "api-vip",        "certificate-life",  "load-balancer", "load-balancer-pool",
     "max-store-size", "scheduler-profile", "timing",        kVxlanPort};
-constexpr std::string_view kLiveSettings[] = {kAuthenticationConfig, kClusterBackupInterval,
-                                              kS3ConfigSecret, api::kPodEncryptionSetting};
+constexpr std::string_view kLiveSettings[] = {
+    kAuthenticationConfig, kClusterBackupInterval, kS3ConfigSecret,
+    kBackupRepository,     kBackupKeepLast,        kBackupKeepDaily,
+    kBackupKeepWeekly,     kBackupRateLimit,       api::kPodEncryptionSetting};
 
 bool is_default_setting(const std::string& name, const std::vector<std::string>& words) {
   return name == kClusterBackupInterval && words.size() == 1 && words[0] == kDefaultSetting;

@@ -32,7 +32,13 @@ inline constexpr const char* kVxlanPort = "vxlan-port";
 inline constexpr const char* kAuthenticationConfig = "authentication-config";
 inline constexpr const char* kS3ConfigSecret = "etcd-s3-config-secret";
 inline constexpr const char* kClusterBackupInterval = "cluster-backup-interval";
-// The value of the latter that a new cluster starts with. Any server's option replaces it.
+inline constexpr const char* kBackupRepository = "backup-repository";
+inline constexpr const char* kBackupKeepLast = "backup-keep-last";
+inline constexpr const char* kBackupKeepDaily = "backup-keep-daily";
+inline constexpr const char* kBackupKeepWeekly = "backup-keep-weekly";
+inline constexpr const char* kBackupRateLimit = "backup-rate-limit";
+// The value of cluster-backup-interval that a new cluster starts with. Any server's option replaces
+// it.
 inline constexpr const char* kDefaultSetting = "default";
 inline constexpr Duration kDefaultBackupInterval = minutes(12 * 60);
 

@@ -7,7 +7,6 @@
 #include "cluster/foreign/kubelet_credentials.h"
 #include "cluster/join/join_addresses.h"
 #include "cluster/network_files.h"
-#include "cluster/offsite/s3_options.h"
 #include "cluster/oidc/oidc_options.h"
 #include "cluster/recovery/rehearsal.h"
 #include "cluster/startup/admin_kubeconfig.h"
@@ -116,7 +115,10 @@ void warn_about_token_without_join(Config& config) {
 
 }  // namespace
 
-Result<> resolve_startup_options(std::string_view command, Config& config, port::Disk& disk) {
+Result<> resolve_startup_options(std::string_view command,
+                                 Config& config,
+                                 port::Disk& disk,
+                                 ResolveOptions resolve_backups) {
   const auto skip_on_error = [&](const Result<>& outcome) {
     if (!outcome) config.skipped.push_back(outcome.error().message);
   };
@@ -134,7 +136,7 @@ Result<> resolve_startup_options(std::string_view command, Config& config, port:
   }
   if (config.join.empty() && !config.server.empty())
     skip_on_error(join_by_server_option(config, disk));
-  if (config.role == "server") skip_on_error(resolve_s3_options(config, disk));
+  if (config.role == "server") skip_on_error(resolve_backups(config, disk));
   if (config.role == "server") skip_on_error(resolve_oidc_options(config, disk));
   warn_about_unused_keys(config, disk);
   if (is_first_start) warn_about_token_without_join(config);

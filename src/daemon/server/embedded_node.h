@@ -28,6 +28,7 @@ class EmbeddedNode final : api::Feed, port::TurnEnd {
   void stop() { cache_.reset(); }
 
   LocalNode& node() { return *node_; }
+  backup::NodeHandler* captures() const { return kubelet_.captures(); }
   http::Server& http() { return kubelet_.http(); }
 
  private:

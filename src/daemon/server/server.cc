@@ -84,12 +84,11 @@ Result<> Server::start_operations() {
       cluster::ManifestApplier::Context{*state_.store, client, platform.clock(), platform.disk(),
                                         platform.queues(), platform.files()},
       state_.options(), state_.node_name());
-  claim_backups_ = std::make_unique<nodeapi::ClaimBackups>(*state_.store, platform.clock(),
-                                                           control_plane_->nodes());
-  offsite_ = std::make_unique<cluster::OffsiteBackups>(
-      cluster::OffsiteContext{platform, *state_.store, state_.vault, state_.options()}, client,
-      *claim_backups_, state_.node_name());
-  commands_ = std::make_unique<ServerCommands>(state_, certificates_->context(), *offsite_,
+  backups_ = std::make_unique<backup::BackupController>(
+      backup::ServerContext{platform, *state_.store, state_.vault, state_.options()},
+      backup::Nodes{control_plane_->nodes(), node_ ? node_->captures() : nullptr}, client,
+      state_.node_name());
+  commands_ = std::make_unique<ServerCommands>(state_, certificates_->context(), *backups_,
                                                node_ ? &node_->node() : nullptr);
   TRY(certificates_->start());
   TRY(commands_->listen());
@@ -112,7 +111,7 @@ void Server::close() {
   vip_reporter_.reset();
   if (node_) node_->stop();
   manifests_->stop();
-  offsite_->stop();
+  backups_->stop();
   listener_->http().stop_accepting();
   control_plane_->stop();
   const Result<> closed = state_.store->close();

@@ -11,7 +11,6 @@
 #include "daemon/server/server_commands.h"
 #include "daemon/server/server_monitors.h"
 #include "daemon/server/server_startup.h"
-#include "nodeapi/claim_backups.h"
 #include "pki/passed_checks.h"
 
 namespace coracle::daemon {
@@ -39,8 +38,7 @@ class Server final : public Role {
   std::unique_ptr<cluster::ServerNode> node_object_;  // if no node agent registers it
   std::unique_ptr<ServerMonitors> monitors_;
   std::unique_ptr<cluster::ManifestApplier> manifests_;
-  std::unique_ptr<nodeapi::ClaimBackups> claim_backups_;
-  std::unique_ptr<cluster::OffsiteBackups> offsite_;
+  std::unique_ptr<backup::BackupController> backups_;
   std::unique_ptr<ServerCommands> commands_;
   std::unique_ptr<proxy::VipReporter> vip_reporter_;
   std::unique_ptr<ApiVip> api_vip_;

@@ -9,9 +9,10 @@ namespace coracle::daemon {
 
 ServerCommands::ServerCommands(ServerState& state,
                                const cluster::CredentialContext& context,
-                               const cluster::OffsiteBackups& offsite,
+                               backup::BackupController& repository,
                                LocalNode* node)
     : state_(state),
+      repository_(repository),
       node_(node),
       control_(*this),
       images_(control_),
@@ -23,7 +24,7 @@ ServerCommands::ServerCommands(ServerState& state,
                control_,
                {state.node_name(), control::read_boot_id(state.platform.disk()), node != nullptr}) {
   backups_.open({*state.store, state.vault, state.platform.clock(), state.platform.queues(),
-                 state.options(), state.node_name(), offsite});
+                 state.options(), state.node_name(), repository});
   backups_.report_through(context.client);
 }
 
@@ -40,7 +41,8 @@ void ServerCommands::on_command(uint64_t token, const std::vector<std::string>& 
   if (agent != nullptr) images_.open(agent->images());
   const bool taken = stops_.take(token, words, agent) || images_.take(token, words) ||
                      members_.take(token, words) || backups_.take(token, words) ||
-                     credentials_.take(token, words) || reboots_.take(token, words);
+                     credentials_.take(token, words) || reboots_.take(token, words) ||
+                     repository_.take_command(token, words, *this);
   if (!taken) control_.answer(token, answer(words));
 }
 

@@ -17,23 +17,30 @@
 
 namespace coracle::daemon {
 
-class ServerCommands final : control::ControlSite {
+class ServerCommands final : control::ControlSite, backup::RequestReplies {
  public:
   // `node` is null with disable-agent.
   ServerCommands(ServerState& state,
                  const cluster::CredentialContext& context,
-                 const cluster::OffsiteBackups& offsite,
+                 backup::BackupController& repository,
                  LocalNode* node);
 
   Result<> listen();
 
  private:
   void on_command(uint64_t token, const std::vector<std::string>& words) override;
+  void reply(uint64_t token, const Result<std::string>& text) override {
+    control_.answer(token, text);
+  }
+  void show_progress(uint64_t token, uint64_t bytes) override {
+    control_.notify(token, {.done = bytes});
+  }
   Result<std::string> answer(const std::vector<std::string>& words);
   Result<std::string> health();
   Result<std::string> rotate_secrets_key();
 
   ServerState& state_;
+  backup::BackupController& repository_;
   LocalNode* const node_;
   control::ControlServer control_;
   control::ImageControl images_;

@@ -14,8 +14,8 @@ namespace {
 // The source of a move, but on this node.
 class LocalPeer final : public SyncPeer {
  public:
-  LocalPeer(port::Disk& disk, const std::string& path, size_t link_bytes_max)
-      : source_(disk, path, link_bytes_max) {}
+  LocalPeer(const node::KeptStore& store, const std::string& path)
+      : source_({store.disk(), store.file("")}, path) {}
   Result<std::string> ask(std::string_view request, std::string_view body) override {
     return source_.answer(request, body, Wall{});
   }
@@ -65,7 +65,7 @@ Result<> stage_kept_data(const node::KeptStore& store,
       TRY(node::check_not_mounted(disk, path));
     return target.staging.seal(source);
   }
-  LocalPeer peer(disk, path, target.link_bytes_max);
+  LocalPeer peer(store, path);
   TRY(copy_directory(store, peer, *TRY(target.staging.open_copy()), target.space));
   return target.staging.seal();
 }
@@ -85,8 +85,7 @@ Result<> forget_taken_source(const node::KeptStore& store, const std::string& id
 Result<> keep_as_copy(const node::KeptStore& store,
                       const std::string& path,
                       node::KeptRecord record,
-                      const node::Thresholds& eviction,
-                      size_t link_bytes_max) {
+                      const node::Thresholds& eviction) {
   port::Disk& disk = store.disk();
   record.home = store.storage_directory();
   const std::string name = join({node::kPrivateDirectory, "/copy-", record.owner.volume});
@@ -96,7 +95,7 @@ Result<> keep_as_copy(const node::KeptStore& store,
   node::SpaceGuard space(
       disk, record.home,
       node::space_reserve(disk, {.directory = record.home, .eviction = eviction}));
-  LocalPeer peer(disk, path, link_bytes_max);
+  LocalPeer peer(store, path);
   Result<> kept = copy_directory(store, peer, *TRY(disk.tree(copy)), space);
   if (kept) kept = disk.sync_file_system(copy);
   if (kept) kept = store.keep(name, record);

@@ -14,7 +14,6 @@ struct RecoveryTarget {
   Staging& staging;             // It is prepared.
   const port::NfsShare& share;  // of the claim, if it has one
   node::SpaceGuard& space;
-  size_t link_bytes_max = 0;
 };
 
 // Pins the kept data or the stray directory `id`, and seals them as the copy of a transfer. They
@@ -29,7 +28,6 @@ Result<> forget_taken_source(const node::KeptStore& store, const std::string& id
 Result<> keep_as_copy(const node::KeptStore& store,
                       const std::string& path,
                       node::KeptRecord record,
-                      const node::Thresholds& eviction,
-                      size_t link_bytes_max);
+                      const node::Thresholds& eviction);
 
 }  // namespace coracle::nodeapi

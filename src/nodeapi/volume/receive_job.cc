@@ -237,8 +237,8 @@ Result<> ReceiveJob::keep_replaced_data() {
   node::KeptRecord record = step_->replaced;
   record.home = staging_->home();
   if (!step_->is_replicated) return store_.keep(staging_->replaced(), record);
-  const Result<> kept = keep_as_copy(store_, join({record.home, "/", staging_->replaced()}), record,
-                                     step_->eviction, step_->link_bytes_max);
+  const Result<> kept =
+      keep_as_copy(store_, join({record.home, "/", staging_->replaced()}), record, step_->eviction);
   if (!kept)
     LOG(kWarn, "nodeapi: cannot keep the replaced data of a replicated claim",
         kv("volume", step_->volume), kv("error", kept.error().message));
@@ -251,7 +251,7 @@ Result<> ReceiveJob::stage_import() {
   node::SpaceGuard space = space_guard();
   if (!step_->transfer.source.empty())
     return stage_kept_data(store_, step_->transfer.source,
-                           {*staging_, step_->replaced.share, space, step_->link_bytes_max});
+                           {*staging_, step_->replaced.share, space});
   TRY(staging_->inherit_root());
   const std::unique_ptr<port::Tree> tree = TRY(staging_->open_copy());
   UploadSource archive(link_);

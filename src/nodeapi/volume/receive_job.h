@@ -23,7 +23,6 @@ struct ReceiveStep {
   bool is_in_place = false;        // Others may know the directory, so it is never renamed.
   node::Thresholds eviction = {};  // A copy stops short of them.
   node::KeptRecord replaced;       // The record for the data that it replaces, without `home`.
-  size_t link_bytes_max = 0;       // for a copy from this node's kept data
   port::Endpoint source;
   http::TlsClientOptions tls;
 };

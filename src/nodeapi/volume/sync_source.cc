@@ -31,8 +31,8 @@ Result<std::string> SyncSource::answer(std::string_view request, std::string_vie
 Result<std::string> SyncSource::entries(uint64_t page, Wall now) {
   if (page == 0) {
     walk_.reset();
-    tree_ = TRY(open_claim(disk_, path_));
-    walk_ = std::make_unique<TreeWalk>(*tree_, link_bytes_max_);
+    tree_ = TRY(open_claim(scratch_.disk, path_));
+    walk_ = std::make_unique<TreeWalk>(*tree_, scratch_);
     next_page_ = 0;
   }
   if (walk_ == nullptr || page != next_page_) return walk_is_lost();

@@ -14,22 +14,19 @@ Result<std::unique_ptr<port::Tree>> open_claim(port::Disk& disk, const std::stri
 
 class SyncSource {
  public:
-  SyncSource(port::Disk& disk, std::string path, size_t link_bytes_max)
-      : disk_(disk),
-        path_(std::move(path)),
-        link_bytes_max_(link_bytes_max) {}
+  SyncSource(node::ScratchSpace scratch, std::string path)
+      : scratch_(std::move(scratch)),
+        path_(std::move(path)) {}
 
   // `now` is by the clock that the kernel stamps files with.
   Result<std::string> answer(std::string_view request, std::string_view body, Wall now);
-  size_t memory_bytes() const { return walk_ != nullptr ? walk_->memory_bytes() : kWalkBytes; }
 
  private:
   Result<std::string> entries(uint64_t page, Wall now);
   Result<std::string> blocks(FieldReader request);
 
-  port::Disk& disk_;
+  const node::ScratchSpace scratch_;
   const std::string path_;
-  const size_t link_bytes_max_;
   std::unique_ptr<port::Tree> tree_;
   std::unique_ptr<TreeWalk> walk_;
   uint64_t next_page_ = 0;

@@ -10,9 +10,7 @@
 namespace coracle::nodeapi {
 namespace {
 
-constexpr size_t kLinkedFileBytes = 160;  // beside its path
 constexpr size_t kAttributeBytesMax = 128 * 1024;
-constexpr size_t kEntryAttemptsMax = 1000;
 // In the order of port::FileType.
 constexpr node::TarType kTarTypes[] = {node::TarType::kFile,        node::TarType::kDirectory,
                                        node::TarType::kSymlink,     node::TarType::kCharacterDevice,
@@ -24,12 +22,39 @@ Error unsupported_entry(std::string_view path, const char* what) {
 
 }  // namespace
 
+Result<port::FileStat> stat_entry(port::Tree& tree, const std::string& path) {
+  if (path.size() <= kClaimPathBytesMax) return tree.stat(path);
+  return unsupported_entry(path, "a path of more than 4090 bytes is not supported");
+}
+
+Result<> describe_entry(port::Tree& tree, const port::FileStat& stat, node::TarEntry& entry) {
+  entry.type = kTarTypes[static_cast<size_t>(stat.type)];
+  entry.mode = stat.mode;
+  entry.uid = stat.uid;
+  entry.gid = stat.gid;
+  entry.size = stat.type == port::FileType::kFile ? stat.size : 0;
+  entry.modified = stat.modified;
+  entry.device_major = stat.device_major;
+  entry.device_minor = stat.device_minor;
+  if (stat.type == port::FileType::kSymlink) entry.link = TRY(tree.read_link(entry.name));
+  entry.attributes = TRY(node::portable_attributes(tree, entry.name));
+  size_t attribute_bytes = 0;
+  for (const auto& [name, value] : entry.attributes)
+    attribute_bytes += name.size() + value.size();
+  if (entry.attributes.size() > node::kTarAttributesMax || attribute_bytes > kAttributeBytesMax)
+    return unsupported_entry(entry.name,
+                             "more than 64 extended attributes, or 128 KiB, are not supported");
+  if (entry.size > node::kTarFileBytesMax)
+    return unsupported_entry(entry.name, "a file of more than 1 TiB is not supported");
+  return {};
+}
+
 Result<bool> TreeWalk::next(ClaimEntry& entry) {
   while (!has_started_ || !directories_.empty()) {
     entry = {};
+    const bool is_repeated = std::exchange(repeats_, false);
     if (std::exchange(has_started_, true)) {
-      attempts_ = std::exchange(repeats_, false) ? attempts_ + 1 : 0;
-      const std::string name = attempts_ > 0 ? directories_.position() : TRY(directories_.peek());
+      const std::string name = is_repeated ? directories_.position() : TRY(directories_.peek());
       if (name.empty()) {
         directories_.leave();
         continue;
@@ -40,40 +65,18 @@ Result<bool> TreeWalk::next(ClaimEntry& entry) {
     const Result<> described = describe(entry);
     if (described) return true;
     if (entry.name.empty() || !has_vanished(described.error())) return described.error();
-    repeats_ = attempts_ == 0;
+    repeats_ = !is_repeated;
   }
   return false;
 }
 
 Result<> TreeWalk::describe(ClaimEntry& entry) {
-  last_key_.clear();
-  if (entry.name.size() > kClaimPathBytesMax)
-    return unsupported_entry(entry.name, "a path of more than 4090 bytes is not supported");
-  if (attempts_ > kEntryAttemptsMax)
-    return unsupported_entry(entry.name, "it is replaced faster than it can be opened");
-  const port::FileStat stat = TRY(tree_.stat(entry.name));
+  const port::FileStat stat = TRY(stat_entry(tree_, entry.name));
   if (stat.type == port::FileType::kSocket) return fail(Code::kNotFound, {});
-  entry.type = kTarTypes[static_cast<size_t>(stat.type)];
-  entry.mode = stat.mode;
-  entry.uid = stat.uid;
-  entry.gid = stat.gid;
-  entry.size = stat.type == port::FileType::kFile ? stat.size : 0;
-  entry.modified = stat.modified;
-  entry.device_major = stat.device_major;
-  entry.device_minor = stat.device_minor;
+  TRY(describe_entry(tree_, stat, entry));
   entry.inode = stat.inode;
   entry.changed = stat.changed;
   entry.is_sparse = stat.allocated < entry.size;
-  if (stat.type == port::FileType::kSymlink) entry.link = TRY(tree_.read_link(entry.name));
-  entry.attributes = TRY(node::portable_attributes(tree_, entry.name));
-  size_t attribute_bytes = 0;
-  for (const auto& [name, value] : entry.attributes)
-    attribute_bytes += name.size() + value.size();
-  if (entry.attributes.size() > node::kTarAttributesMax || attribute_bytes > kAttributeBytesMax)
-    return unsupported_entry(entry.name,
-                             "more than 64 extended attributes, or 128 KiB, are not supported");
-  if (entry.size > node::kTarFileBytesMax)
-    return unsupported_entry(entry.name, "a file of more than 1 TiB is not supported");
   if (stat.type == port::FileType::kDirectory)
     directories_.enter(entry.name);
   else if (stat.links > 1 &&
@@ -84,34 +87,16 @@ Result<> TreeWalk::describe(ClaimEntry& entry) {
 
 // The time is part of the key because a new file may get the inode of a deleted one.
 Result<> TreeWalk::resolve_hard_link(ClaimEntry& entry, const port::FileStat& stat) {
+  std::string identity;
   for (const uint64_t each : {stat.inode, stat.file_system, static_cast<uint64_t>(stat.changed.ns)})
-    put_u64(last_key_, each);
-  Linked& first = linked_[last_key_];
-  if (first.path.empty()) {
-    first = {entry.name, stat.links - 1};
-    link_bytes_ += kLinkedFileBytes + entry.name.size();
-    if (link_bytes_ <= link_bytes_max_) return {};
-    return unsupported_entry(
-        entry.name, "too many files have hard links; raise memory-budget on the claim's node");
-  }
+    put_u64(identity, each);
+  std::string first = TRY(links_.find(identity));
+  if (first.empty()) return links_.set(identity, entry.name);
   entry.type = node::TarType::kHardLink;
-  entry.link = first.path;
+  entry.link = std::move(first);
   entry.size = 0;
   entry.attributes.clear();
-  if (--first.links_left == 0) forget_last_link();
   return {};
-}
-
-void TreeWalk::repeat_last() {
-  forget_last_link();
-  repeats_ = true;
-}
-
-void TreeWalk::forget_last_link() {
-  const auto found = linked_.find(last_key_);
-  if (found == linked_.end()) return;
-  link_bytes_ -= kLinkedFileBytes + found->second.path.size();
-  linked_.erase(found);
 }
 
 }  // namespace coracle::nodeapi

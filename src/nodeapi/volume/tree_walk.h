@@ -3,9 +3,9 @@
 // change them. Sockets and entries that vanish are left out.
 #pragma once
 
-#include <map>
 #include <string>
 
+#include "node/disk/hard_links.h"
 #include "node/image/tar.h"
 #include "nodeapi/volume/directory_stack.h"
 
@@ -23,37 +23,29 @@ struct ClaimEntry : node::TarEntry {
   bool is_recent = false;  // Another write could leave `changed` as it is.
 };
 
+// These two refuse what an import would not take back. The second fills in the type and the
+// metadata of the entry that has this name and status.
+Result<port::FileStat> stat_entry(port::Tree& tree, const std::string& path);
+Result<> describe_entry(port::Tree& tree, const port::FileStat& stat, node::TarEntry& entry);
+
 class TreeWalk {
  public:
-  // `link_bytes_max` is for the paths of files whose other hard links have not come yet.
-  TreeWalk(port::Tree& tree, size_t link_bytes_max)
+  TreeWalk(port::Tree& tree, const node::ScratchSpace& scratch)
       : tree_(tree),
         directories_(tree),
-        link_bytes_max_(link_bytes_max) {}
+        links_(scratch) {}
 
   Result<bool> next(ClaimEntry& entry);  // false at the end
-  // The last entry was replaced before it could be read, so next() looks at that name again.
-  void repeat_last();
-  size_t memory_bytes() const { return kWalkBytes + link_bytes_; }
 
  private:
-  struct Linked {
-    std::string path;
-    uint32_t links_left = 0;
-  };
   Result<> describe(ClaimEntry& entry);
   Result<> resolve_hard_link(ClaimEntry& entry, const port::FileStat& stat);
-  void forget_last_link();
 
   port::Tree& tree_;
   DirectoryStack directories_;
+  node::HardLinks links_;
   bool has_started_ = false;
-  bool repeats_ = false;
-  size_t attempts_ = 0;  // at the current name
-  std::map<std::string, Linked> linked_;
-  std::string last_key_;
-  size_t link_bytes_ = 0;
-  const size_t link_bytes_max_;
+  bool repeats_ = false;  // The entry has vanished, and its name gets a second look.
 };
 
 }  // namespace coracle::nodeapi

@@ -65,7 +65,7 @@ Result<> VolumeHandler::route(http::Request& request, http::Response& response) 
   if (!request.peer.verified ||
       (client != api::kServersAsClient && (!is_sync || api::certified_node(client).empty())))
     return not_entitled();
-  const bool is_get = action == kArchiveRequest || has_word("status,contents,kept", ',', action);
+  const bool is_get = has_word("status,contents,kept", ',', action);
   if ((!is_get && !is_sync && action != "upload" && action != "discard") ||
       request.method != (is_get ? "GET" : "POST"))
     return volume_error(Code::kNotFound, "path not found");
@@ -81,7 +81,6 @@ Result<> VolumeHandler::route(http::Request& request, http::Response& response) 
     json::Tree tree;
     const json::Node status = tree.make_object();
     if (volume.receiver != nullptr) volume.receiver->write_status(status);
-    if (volume.sender != nullptr) status.set("exportError", volume.sender->export_error());
     response.answer(200, "application/json", json::write(status));
     return {};
   }
@@ -170,7 +169,6 @@ bool VolumeHandler::reconcile(const std::string& name, Volume& volume) {
     if (volume.receiver->is_finished()) volume.receiver.reset();
   }
   if (volume.sender != nullptr) {
-    if (!view.is_served_here || view.is_released) volume.sender->abort_exports();
     if (!volume.sender->is_idle() ||
         (transfer.can_be_cancelled() && transfer.kind == api::TransferKind::kMove))
       volume.sender_used = host_.now();
@@ -206,12 +204,6 @@ void VolumeHandler::clean_up_failed_import(const api::Object& volume) {
   const api::VolumeTransfer transfer = host_.view(name).transfer;
   if (transfer.phase == api::TransferPhase::kFailed && transfer.to == host_.name())
     receiver_of(name);
-}
-
-void VolumeHandler::on_drained(http::Response& response) {
-  for (auto& [name, volume] : volumes_) {
-    if (volume.sender != nullptr) volume.sender->on_drained(response);
-  }
 }
 
 void VolumeHandler::on_gone(http::Response& response) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The files of claims on the kubelet port, below /volumes/<PersistentVolume>/:
-//   GET  status            the progress of a transfer to this node, and why an export has failed
-//   GET  archive           a tar stream, which is aborted if it cannot be completed
+//   GET  status            the progress of a transfer to this node
 //   POST upload?id=        upgrades to the stream of an import
 //   POST entries, blocks   sync_wire.h, also for the node that the claim is being moved to
 //   contents, kept, discard  volume_inventory.h
@@ -30,7 +29,7 @@ class VolumeHandler final : public http::Site, api::Feed, port::Alarm {
   VolumeHandler& operator=(const VolumeHandler&) = delete;
 
   void on_request(http::Request&& request, http::Response& response) override;
-  void on_drained(http::Response& response) override;
+  void on_drained(http::Response&) override {}
   void on_gone(http::Response& response) override;
 
  private:

@@ -121,7 +121,6 @@ void VolumeReceiver::describe_volume(const VolumeView& view, ReceiveStep& step) 
   step.needs_directory = !view.is_movable && !step.is_replicated;
   step.is_in_place = spec["nfs"] || (spec["hostPath"] && view.is_served_here);
   if (!step.needs_directory) step.eviction = host_.node.options.eviction;
-  step.link_bytes_max = ports.budget.memory.capacity() / 4;
   step.replaced.id = node::kept_id(ports.random.next());
   step.replaced.reason = node::kKeptReplaced;
   step.replaced.owner = node::DirectoryOwner::of_volume(volume);

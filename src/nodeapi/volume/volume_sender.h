@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Reads one claim of this node, for exports and for the target of a move. It has a queue of its
+// Reads one claim of this node, for the target of a move. It has a queue of its
 // own, so a disk that hangs costs one thread and delays no other claim.
 #pragma once
 
@@ -7,28 +7,21 @@
 #include <memory>
 #include <string>
 
-#include "nodeapi/transfers.h"
+#include "budget/pool.h"
+#include "http/server.h"
 #include "nodeapi/volume/claim_directory.h"
 #include "nodeapi/volume/sync_source.h"
 
 namespace coracle::nodeapi {
 
-inline constexpr std::string_view kArchiveRequest = "archive";
-
 class VolumeSender final : ClaimDirectory::Listener {
  public:
   VolumeSender(const VolumeHost& host, std::string volume);
 
-  // `request` is kArchiveRequest or one of sync_wire.h, and is authorized.
+  // `request` is one of sync_wire.h, and is authorized.
   Result<> begin(std::string_view request, std::string body, http::Response& response);
-  void on_drained(http::Response& response);
-  void on_gone(http::Response& response);
-  void abort_exports() { exports_.abort_all(); }
-
-  bool is_idle() const {
-    return requests_.empty() && exports_.size() == 0 && queue_->waiting() == 0;
-  }
-  const std::string& export_error() const { return exports_.last_error(); }
+  void on_gone(http::Response& response) { forget(response); }
+  bool is_idle() const { return requests_.empty() && queue_->waiting() == 0; }
 
  private:
   class AnswerJob;
@@ -36,7 +29,6 @@ class VolumeSender final : ClaimDirectory::Listener {
     http::Response* response = nullptr;
     std::string name;
     std::string body;
-    bool has_memory = false;
     port::JobHandle job;
   };
   void on_directory_opened(const Result<std::string>& path) override;
@@ -45,14 +37,12 @@ class VolumeSender final : ClaimDirectory::Listener {
 
   const VolumeHost& host_;
   const std::string volume_;
-  const size_t link_bytes_max_;
   const std::unique_ptr<port::JobQueue> queue_;
   ClaimDirectory directory_{host_, *queue_, *this};
   std::string path_;                  // empty until the directory is open
   std::shared_ptr<SyncSource> sync_;  // Only jobs use it.
   budget::Reservation sync_memory_;
   std::list<Request> requests_;
-  Transfers exports_{*queue_};
 };
 
 }  // namespace coracle::nodeapi

@@ -114,7 +114,11 @@ Result<BackupFile> BackupFile::open(port::Disk& disk, const std::string& path) {
   BackupFile backup;
   backup.file_ = TRY(disk.open(path, port::OpenMode::kRead));
   const std::string head = TRY(backup.read(kHeadBytes));
-  if (!head.starts_with(kMagic)) return fail(Code::kCorrupt, "the file is not a Coracle backup");
+  if (!head.starts_with(kMagic))
+    return fail(
+        Code::kCorrupt,
+        "the file is not a Coracle backup. If it is from a bucket, it is only a part of one: give "
+        "s3://BUCKET/FOLDER, or download that whole folder and give the directory");
   if (head.size() < kHeadBytes) return damaged();
   const uint32_t format = get_u32(&head[8]);
   if (is_later_format(format, kFormat)) return later_format("the backup", format, kFormat);

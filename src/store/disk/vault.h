@@ -55,6 +55,9 @@ class Vault {
   // With the newest key, which must exist. open() decrypts, given `purpose` as the key.
   std::string encrypt(std::string_view purpose, std::string_view text) const;
   std::vector<uint32_t> key_ids() const;  // the newest first
+  std::optional<uint32_t> newest_key_id() const {
+    return keys_.empty() ? std::nullopt : std::optional(keys_.front().id);
+  }
   // After the ServiceAccount key was rotated.
   void use_secret(std::string secret) { sealing_.secret = std::move(secret); }
   const Sealing& sealing() const { return sealing_; }

@@ -33,7 +33,7 @@ done
 refuses "no entries" volume import db - --force < <(tar -c -T /dev/null)
 refuses "2 MiB of zeros" volume import db - --force < <(cat own.tar; head -c 3M /dev/zero)
 refuses "compression is not supported" volume export db own.tar.gz
-refuses "label the claim" volume export db s3://site/db
+refuses "coracle backup now" volume export db s3://site/db
 refuses "only the claim's name" volume export pvc/db own.tar
 refuses "cannot import" volume import db - --force < <(head -c -4 gnu.tgz)
 refuses 'must not contain ".."' volume import db - --force < <(tar -cP -C in ../gnu.tgz)
@@ -101,7 +101,7 @@ contains "the warning" "$(kc label pvc db coracle.io/backup=yes 2>&1)" 'only the
 contains "the warning" "$(kc run typo --image x -l coracle.io/failover=Fast --dry-run=server 2>&1)" 'only the value "fast"'
 kc label pvc db coracle.io/backup=true --overwrite
 upload_problems() { kc get nodes -o 'jsonpath={.items[*].status.conditions[?(@.reason=="BackupUploadFailed")].message}'; }
-eventually_equal 20 "claim $NS/db is labelled for backup, but uploads to S3 are off" upload_problems
+eventually_equal 20 "claim $NS/db is labelled for backup, but uploads are off; set etcd-s3 or backup-repository" upload_problems
 kc delete statefulset/counter pvc/db "clusterrole/$NS" "clusterrolebinding/$NS"
 eventually 20 test ! -e "$on_h5"
 eventually_equal 20 '' upload_problems

@@ -31,7 +31,8 @@ struct StartupTest : ::testing::Test {
   // The error, or the role.
   std::string start(std::string_view yaml, std::string_view command = "start") {
     configure(yaml);
-    const Result<> resolved = resolve_startup_options(command, config, disk);
+    const Result<> resolved = resolve_startup_options(
+        command, config, disk, [](Config&, port::Disk&) { return Result<>(); });
     return resolved ? config.role : resolved.error().message;
   }
   std::string name_on(std::string_view host, std::string_view hardware_id) {

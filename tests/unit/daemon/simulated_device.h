@@ -19,6 +19,7 @@ namespace coracle::daemon {
 struct SimulatedPorts final : port::HostNetwork,
                               port::FileWatcher,
                               port::FrameNetwork,
+                              port::Freezer,
                               port::Redirect {
   explicit SimulatedPorts(port_sim::Machine& own) : machine(own), sandboxes(own.clock()) {}
 
@@ -45,6 +46,10 @@ struct SimulatedPorts final : port::HostNetwork,
                                              port::FrameEvents&) override {
     return fail(Code::kIo, "no Ethernet");
   }
+  Result<std::unique_ptr<port::Freeze>> freeze(const std::vector<std::string>&, Duration) override {
+    return fail(Code::kIo, "no control groups");
+  }
+  void thaw(const std::string&) override {}
   Result<> apply(const Ip&, const Ip&, uint16_t) override { return {}; }
   Result<> remove() override { return {}; }
 
@@ -93,6 +98,7 @@ class SimulatedDevice final : Platform, port::Alarm {
   budget::Budget& budget() override { return machine().budget(); }
   port::DatagramNetwork& datagrams() override { return machine().datagrams(); }
   port::FileWatcher& files() override { return *ports_; }
+  port::Freezer& freezer() override { return *ports_; }
   port::FrameNetwork& frames() override { return *ports_; }
   port::HostNetwork& host_network() override { return *ports_; }
   port::Redirect& redirect() override { return *ports_; }

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "backup/api/backup.h"
+
+#include <algorithm>
+
+#include "node/image/space_guard.h"
+
+namespace coracle::backup {
+namespace {
+
+constexpr std::string_view kClaimsFolder = "claims/";
+constexpr int64_t kSecondsPerDay = 86'400;
+
+// It is about the size of an archive, which is all that encrypted parts reveal. An entry counts
+// too, so that a claim with one tiny file is much larger than an empty one.
+uint64_t weight_of(const Backup& backup) {
+  constexpr uint64_t kEntryBytes = 2048;
+  return backup.bytes + backup.entries * kEntryBytes;
+}
+
+// Which backups are more than twice as large as all later ones. The state may well shrink.
+std::vector<bool> find_shrinking(std::span<const Backup> backups) {
+  std::vector<bool> is_larger(backups.size());
+  uint64_t largest = 0;
+  for (size_t i = backups.size(); i-- > 0 && backups[i].series != kStateSeries;) {
+    is_larger[i] = i + 1 < backups.size() && weight_of(backups[i]) >= 2 * largest;
+    largest = std::max(largest, weight_of(backups[i]));
+  }
+  return is_larger;
+}
+
+// Keeps the newest backup of each of the last periods that have one.
+class PeriodCounter {
+ public:
+  explicit PeriodCounter(size_t periods) : left_(periods) {}
+
+  bool keeps(int64_t period) {
+    if (left_ == 0 || std::exchange(last_, period) == period) return false;
+    --left_;
+    return true;
+  }
+
+ private:
+  size_t left_;
+  int64_t last_ = INT64_MIN;
+};
+
+}  // namespace
+
+std::string claim_series(std::string_view ns, std::string_view claim) {
+  return join({kClaimsFolder, ns, "/", claim});
+}
+
+std::string series_title(std::string_view series) {
+  if (!series.starts_with(kClaimsFolder)) return "the cluster state";
+  return join({"claim ", series.substr(kClaimsFolder.size())});
+}
+
+uint64_t backup_owner(uint64_t cluster, std::string_view uid) {
+  return get_u64(pki::sha256(join({std::to_string(cluster), "/", uid})).data());
+}
+
+const Backup* last_before_shrinking(std::span<const Backup> backups) {
+  const std::vector<bool> is_larger = find_shrinking(backups);
+  for (size_t i = backups.size(); i-- > 0;) {
+    if (is_larger[i]) return &backups[i];
+  }
+  return nullptr;
+}
+
+std::vector<Backup> expired_backups(std::span<const Backup> backups, const Retention& retention) {
+  constexpr int64_t kDaysFromMonday = 3;  // of 1970-01-01
+  std::vector<Backup> expired;
+  if (retention.last == 0) return expired;
+  const std::vector<bool> is_larger = find_shrinking(backups);
+  PeriodCounter days(retention.daily);
+  PeriodCounter weeks(retention.weekly);
+  std::vector<uint32_t> keys;
+  for (size_t i = backups.size(); i-- > 0;) {
+    const Backup& backup = backups[i];
+    const int64_t day = backup.time.seconds() / kSecondsPerDay;
+    const bool is_daily = days.keeps(day);
+    const bool is_weekly = weeks.keeps((day + kDaysFromMonday) / 7);
+    const bool is_last_of_key = std::ranges::count(keys, backup.key) == 0;
+    if (is_last_of_key) keys.push_back(backup.key);
+    if (backups.size() - i > retention.last && !is_daily && !is_weekly && !is_last_of_key &&
+        !is_larger[i])
+      expired.push_back(backup);
+  }
+  return expired;
+}
+
+Result<Backup> default_backup(std::span<const Backup> backups) {
+  const Backup& newest = backups.back();
+  if (newest.series == kStateSeries) return newest;
+  const Backup* doubt = last_before_shrinking(backups);
+  std::string_view cause = "is much smaller than an earlier one";
+  for (size_t i = backups.size(); doubt == nullptr && i-- > 0;) {
+    if (backups[i].owner == newest.owner) continue;
+    doubt = &backups[i];
+    cause = "was taken after the claim or its cluster was created again";
+  }
+  if (doubt == nullptr) return newest;
+  return fail(Code::kConflict,
+              join({"the newest backup ", cause,
+                    ", so it may lack the data; name by its ID either the newest, ",
+                    describe(newest), ", or the earlier one, ", describe(*doubt)}));
+}
+
+std::string describe(const Backup& backup) {
+  return join({backup.id, " of ", rfc3339(backup.time), " (", node::human_size(backup.bytes), ")"});
+}
+
+bool is_backup_id(std::string_view text) {
+  return text.size() >= 8 && text.size() <= 64 &&
+         text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+
+}  // namespace coracle::backup

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What the annotations of a claim say about its backups.
+#pragma once
+
+#include "api/cron.h"
+#include "base/result.h"
+#include "json/tree.h"
+
+namespace coracle::backup {
+
+inline constexpr std::string_view kScheduleAnnotation = "coracle.io/backup-schedule";
+inline constexpr std::string_view kFreezeLimitAnnotation = "coracle.io/backup-freeze-limit";
+inline constexpr Duration kDefaultFreezeLimit = seconds(10);
+inline constexpr Duration kFreezeLimitMax = minutes(60);
+
+struct Schedule {
+  Duration interval;                           // zero: only on request
+  std::optional<api::CronSchedule> cron = {};  // in UTC, instead of the interval
+
+  // When the backup after one at `last` is due; nothing if never.
+  std::optional<Wall> next(Wall last) const;
+};
+
+// Errors name the annotation.
+Result<Schedule> claim_schedule(json::Node claim, Duration default_interval);
+Result<Duration> claim_freeze_limit(json::Node claim);
+
+}  // namespace coracle::backup

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "backup/controller/options_secret.h"
+
+#include "api/credential_records.h"
+#include "api/skim.h"
+#include "backup/api/s3_options.h"
+#include "base/log.h"
+
+namespace coracle::backup {
+
+OptionsSecret::OptionsSecret(const api::State& state,
+                             api::Client& client,
+                             port::Clock& clock,
+                             std::string own)
+    : state_(state),
+      client_(client),
+      clock_(clock),
+      own_(std::move(own)),
+      timer_(clock.timer(*this)) {}
+
+void OptionsSecret::reconcile(std::string name_in_use, bool is_leader) {
+  removes_others_ = is_leader && (removes_others_ || !was_leader_ || name_in_use != name_in_use_);
+  was_leader_ = is_leader;
+  name_in_use_ = std::move(name_in_use);
+  on_alarm(*timer_);
+}
+
+void OptionsSecret::on_alarm(port::Timer&) {
+  std::vector<api::Call> calls;
+  const std::string ns(api::kRecordNamespace);
+  if (!own_.empty() && api::skim(own_, {"metadata", "name"}) == name_in_use_ &&
+      state_.lacks(api::kSecret, ns, name_in_use_)) {
+    calls.emplace_back().key = {&api::kSecret, ns, name_in_use_};
+    calls.back().body = own_;
+  }
+  if (std::exchange(removes_others_, false)) {
+    api::for_each(state_, api::kSecret, ns, [&](const api::ObjectRef& secret) {
+      if (secret->name() == name_in_use_ || !is_options_secret(*secret)) return;
+      calls.emplace_back().key = {&api::kSecret, ns, std::string(secret->name())};
+      calls.back().verb = api::CallVerb::kDelete;
+    });
+  }
+  for (api::Call& call : calls)
+    client_.submit(std::move(call), *this, 0);
+}
+
+void OptionsSecret::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+  if (answer || answer.error().code == Code::kAlreadyExists ||
+      answer.error().code == Code::kNotFound)
+    return backoff_.reset();
+  LOG(kWarn, "backup: cannot store the S3 options", kv("error", answer.error().message));
+  removes_others_ = was_leader_;
+  timer_->arm(clock_.now() + backoff_.next());
+}
+
+}  // namespace coracle::backup

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "backup/node/node_handler.h"
+
+#include "api/certificate_signers.h"
+#include "api/credential_records.h"
+#include "base/log.h"
+#include "cluster/status_answer.h"
+#include "http/syntax.h"
+
+namespace coracle::backup {
+namespace {
+
+constexpr size_t kExportsPerVolumeMax = 4;
+constexpr Duration kAdoptionTime = seconds(3);  // Hooks need the sandboxes of the earlier daemon.
+
+std::string_view action_of(std::string_view path) {
+  return path.substr(path.rfind('/') + 1);
+}
+
+}  // namespace
+
+NodeHandler::NodeHandler(const nodeapi::VolumeHost& host, port::Freezer& freezer)
+    : host_(host),
+      context_{host_, freezer, *this},
+      timer_(host.node.ports.clock.timer(*this)) {
+  host_.node.client.subscribe(*this);
+  std::vector<ClaimUser> users = PodPause::take_interrupted(host_.node, freezer);
+  if (users.empty()) return;
+  PodPause::Listener& listener = *this;
+  interrupted_ = std::make_unique<PodPause>(host_.node, std::move(users), listener);
+  timer_->arm(host_.now() + kAdoptionTime);
+}
+
+NodeHandler::~NodeHandler() {
+  host_.node.client.unsubscribe(*this);
+}
+
+bool NodeHandler::takes(std::string_view path) const {
+  const std::string_view action = action_of(path);
+  return action == kBackupRequest || action == kArchiveRequest || action == kExportErrorRequest;
+}
+
+void NodeHandler::on_request(http::Request&& request, http::Response& response) {
+  if (const Result<> begun = route(request, response); !begun)
+    cluster::answer_status(response, begun.error());
+}
+
+Result<> NodeHandler::route(const http::Request& request, http::Response& response) {
+  if (!request.peer.verified || request.peer.common_name != api::kServersAsClient)
+    return fail(Code::kForbidden,
+                "forbidden: only servers and the target of a move may access a claim");
+  const std::vector<std::string_view> parts = split(request.path, '/');
+  const std::string_view action = parts.back();
+  if (parts.size() != 4 || request.method != (action == kBackupRequest ? "POST" : "GET"))
+    return fail(Code::kNotFound, "path not found");
+  TRY(response.vouch(budget::reserved_owner(request.peer.common_name)));
+  const std::string volume(parts[2]);
+  if (action == kExportErrorRequest) {
+    response.answer(200, "text/plain", export_error_.first == volume ? export_error_.second : "");
+    return {};
+  }
+  if (action == kArchiveRequest) return begin_export(volume, request.query, response);
+  Result<> submitted = submit(request.body, replies_.emplace_back(*this, response));
+  if (!submitted) replies_.pop_back();
+  return submitted;
+}
+
+void NodeHandler::HttpReply::on_reply(const Result<std::string>& reply) {
+  http::Response& to = response;
+  owner_.replies_.remove_if([this](const HttpReply& each) { return &each == this; });
+  if (reply)
+    to.answer(200, "application/octet-stream", *reply);
+  else
+    cluster::answer_status(to, reply.error());
+}
+
+// One server at a time writes backups, and one after another. So a new session replaces the others.
+Result<> NodeHandler::submit(std::string_view request, StepReply& reply) {
+  nodeapi::FieldReader fields(request);
+  const uint64_t id = fields.number();
+  const uint64_t sequence = fields.number();
+  auto session = std::ranges::find(backups_, id, &BackupSession::id);
+  if (session == backups_.end() && sequence == 0) {
+    for (BackupSession& other : backups_)
+      other.cancel();
+    session = backups_.emplace(backups_.end(), context_, id);
+  }
+  if (session == backups_.end() || session->capture().is_cancelled())
+    return fail(Code::kUnavailable, "the node has restarted or begun another backup");
+  return session->submit(sequence, fields, reply);
+}
+
+void NodeHandler::forget(StepReply& reply) {
+  for (BackupSession& session : backups_)
+    session.forget(reply);
+}
+
+Result<> NodeHandler::begin_export(const std::string& volume,
+                                   std::string id,
+                                   http::Response& response) {
+  size_t count = 0;
+  for (ExportSession& each : exports_) {
+    if (each.capture().is_cancelled() || each.volume() != volume) continue;
+    if (!id.empty() && each.id() == id) return each.attach(response);
+    ++count;
+  }
+  if (count >= kExportsPerVolumeMax)
+    return fail(Code::kTooManyRequests, "too many clients are reading this claim; try again later");
+  export_error_ = {};
+  return exports_.emplace_back(context_, volume, std::move(id)).begin(response);
+}
+
+void NodeHandler::on_drained(http::Response& response) {
+  for (ExportSession& session : exports_)
+    session.on_drained(response);
+}
+
+void NodeHandler::on_gone(http::Response& response) {
+  for (ExportSession& session : exports_)
+    session.on_gone(response);
+  const auto reply = std::ranges::find_if(
+      replies_, [&](const HttpReply& each) { return &each.response == &response; });
+  if (reply == replies_.end()) return;
+  forget(*reply);
+  replies_.erase(reply);
+}
+
+void NodeHandler::on_session_ended() {
+  if (!timer_->armed()) timer_->arm(host_.now());
+}
+
+void NodeHandler::on_export_failed(const std::string& volume, const Error& error) {
+  LOG(kWarn, "backup: cannot export a volume", kv("volume", volume), kv("error", error.message));
+  export_error_ = {volume, error.message};
+}
+
+bool NodeHandler::is_pod_paused(const std::string& uid) const {
+  const auto has_paused = [&](const auto& session) { return session.capture().has_paused(uid); };
+  return interrupted_ != nullptr || std::ranges::any_of(backups_, has_paused) ||
+         std::ranges::any_of(exports_, has_paused);
+}
+
+void NodeHandler::on_hooks_done(const Result<>&) {
+  are_hooks_done_ = true;
+  on_session_ended();
+}
+
+void NodeHandler::on_alarm(port::Timer&) {
+  if (are_hooks_done_) interrupted_.reset();
+  if (interrupted_ != nullptr && !std::exchange(has_resumed_, true))
+    interrupted_->run_hooks(HookPhase::kPost);
+  const auto is_finished = [](const auto& session) { return session.capture().is_finished(); };
+  backups_.remove_if(is_finished);
+  exports_.remove_if(is_finished);
+}
+
+void NodeHandler::on_change(const api::Change& change) {
+  if (change.type != api::ChangeType::kDeleted || &change.after->kind() != &api::kPersistentVolume)
+    return;
+  auto remove = [&disk = host_.node.ports.disk,
+                 path = join({manifest_directory(host_.node.options.data_directory), "/",
+                              change.after->name()})] { return disk.remove(path); };
+  host_.node.ports.volume_queue().submit(
+      port::make_job(port::IfCancelled::kRun, std::move(remove), [](const Result<>&) {}));
+}
+
+}  // namespace coracle::backup

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A node's part in backups and exports. Below /volumes/<PersistentVolume>/ on the kubelet port, it
+// serves to servers only:
+//   POST backup           the steps of api/protocol.h
+//   GET  archive[?id=ID]  a tar stream of one instant, which is aborted if it cannot be completed.
+//                         With an ID, the status 202 says to ask again: the instant takes longer
+//   GET  export-error     why the last export of that volume was aborted
+// Without a session it has no timer, thread or buffer.
+#pragma once
+
+#include <list>
+
+#include "backup/node/backup_session.h"
+#include "backup/node/export_session.h"
+#include "nodeapi/log_site.h"
+
+namespace coracle::backup {
+
+class NodeHandler final : public nodeapi::ClaimContentHandler,
+                          SessionOwner,
+                          PodPause::Listener,
+                          api::Feed,
+                          port::Alarm {
+ public:
+  NodeHandler(const nodeapi::VolumeHost& host, port::Freezer& freezer);
+  ~NodeHandler() override;
+  NodeHandler(const NodeHandler&) = delete;
+  NodeHandler& operator=(const NodeHandler&) = delete;
+
+  // A request of the server in this process. The reply comes later, unless it is forgotten first.
+  Result<> submit(std::string_view request, StepReply& reply);
+  void forget(StepReply& reply);
+
+  bool takes(std::string_view path) const override;
+  void on_request(http::Request&& request, http::Response& response) override;
+  void on_drained(http::Response& response) override;
+  void on_gone(http::Response& response) override;
+
+ private:
+  class HttpReply final : public StepReply {
+   public:
+    HttpReply(NodeHandler& owner, http::Response& to) : response(to), owner_(owner) {}
+    http::Response& response;
+
+   private:
+    void on_reply(const Result<std::string>& reply) override;
+    NodeHandler& owner_;
+  };
+
+  Result<> route(const http::Request& request, http::Response& response);
+  Result<> begin_export(const std::string& volume, std::string id, http::Response& response);
+  void on_session_ended() override;
+  void on_export_failed(const std::string& volume, const Error& error) override;
+  bool is_pod_paused(const std::string& uid) const override;
+  void on_hooks_done(const Result<>&) override;
+  void on_change(const api::Change& change) override;
+  void on_alarm(port::Timer& timer) override;
+
+  const nodeapi::VolumeHost host_;
+  const SessionContext context_;
+  const std::unique_ptr<port::Timer> timer_;
+  std::unique_ptr<PodPause> interrupted_;  // Its post hooks are due.
+  bool has_resumed_ = false;
+  bool are_hooks_done_ = false;
+  std::list<HttpReply> replies_;
+  std::list<BackupSession> backups_;
+  std::list<ExportSession> exports_;
+  std::pair<std::string, std::string> export_error_;  // the volume and the message
+};
+
+}  // namespace coracle::backup

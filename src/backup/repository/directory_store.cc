@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "backup/repository/directory_store.h"
+
+#include "base/bytes.h"
+
+namespace coracle::backup {
+namespace {
+
+// One name suffices, because one server writes one file at a time. So a power cut leaves at most
+// this file behind.
+constexpr const char* kUnfinishedFile = ".coracle-upload";
+constexpr size_t kEntriesPerPage = 200;
+
+std::string folder_of(std::string_view path) {
+  return std::string(path.substr(0, path.rfind('/') + 1));
+}
+
+}  // namespace
+
+Result<> check_disk_is_mounted(port::Disk& disk,
+                               const std::string& directory,
+                               const std::string& data_directory) {
+  const Error unmounted = fail(Code::kConflict, join({directory,
+                                                      " is not on a mounted disk of its own; mount "
+                                                      "the disk, and create the directory on it"}));
+  const Result<port::FileStat> own = disk.stat(directory);
+  if (!own) return own.error().code == Code::kNotFound ? unmounted : own.error();
+  for (const std::string& other : {std::string("/"), data_directory}) {
+    if (TRY(disk.stat(other)).file_system == own->file_system) return unmounted;
+  }
+  // Mount points often lie in a tmpfs, as in /media or /run, and would be lost at the next boot.
+  // A tmpfs that is mounted at the directory itself was meant.
+  if (TRY(disk.space(directory)).is_in_memory &&
+      TRY(disk.stat(directory + "/..")).file_system == own->file_system)
+    return unmounted;
+  return {};
+}
+
+std::string DirectoryStore::url_of(std::string_view path) const {
+  return join({path_, path_.ends_with('/') ? "" : "/", path});
+}
+
+Result<> DirectoryStore::sync_parent(const std::string& path) {
+  return TRY(tree_->open(folder_of(path), port::OpenMode::kRead, 0))->sync();
+}
+
+Result<> DirectoryStore::make_parents(const std::string& path) {
+  for (size_t end = path.find('/'); end != std::string::npos; end = path.find('/', end + 1)) {
+    const std::string folder = path.substr(0, end);
+    if (TRY(exists(folder))) continue;
+    TRY(tree_->make_directory(folder, 0700));
+    TRY(sync_parent(folder));
+  }
+  return {};
+}
+
+Result<> DirectoryStore::write_whole(const std::string& path, const node::ScratchFile& body) {
+  TRY(make_parents(path));
+  const std::unique_ptr<port::File> file =
+      TRY(tree_->open(kUnfinishedFile, port::OpenMode::kTruncate, 0600));
+  TRY(body.for_each_piece([&](std::string_view piece) -> Result<> {
+    TRY(rate_.admit(piece.size()));
+    return file->append(piece);
+  }));
+  TRY(file->sync());
+  file->drop_cache();  // Samples must come from the disk.
+  TRY(tree_->rename(kUnfinishedFile, path));
+  return sync_parent(path);
+}
+
+Result<> DirectoryStore::put(std::string_view path,
+                             const node::ScratchFile& body,
+                             std::string_view) {
+  Result<> written = write_whole(std::string(path), body);
+  if (!written) static_cast<void>(tree_->remove(kUnfinishedFile));
+  return std::move(written).with("write " + url_of(path));
+}
+
+Result<> DirectoryStore::get(std::string_view path, port::Extent range, node::ScratchFile& out) {
+  const std::unique_ptr<port::File> file =
+      TRY(tree_->open(std::string(path), port::OpenMode::kRead, 0).with("read " + path_));
+  TRY(out.truncate(0));
+  std::string piece(static_cast<size_t>(std::min<uint64_t>(range.size, 64 * 1024)), '\0');
+  while (out.size() < range.size) {
+    const auto wanted =
+        static_cast<size_t>(std::min<uint64_t>(piece.size(), range.size - out.size()));
+    const size_t got = TRY(file->read_at(range.offset + out.size(), piece.data(), wanted));
+    if (got == 0) break;
+    TRY(rate_.admit(got));
+    TRY(out.append({piece.data(), got}));
+  }
+  return {};
+}
+
+Result<bool> DirectoryStore::exists(std::string_view path) {
+  const Result<port::FileStat> found = tree_->stat(std::string(path));
+  if (found || found.error().code == Code::kNotFound) return found.has_value();
+  return found.error();
+}
+
+Result<> DirectoryStore::remove(std::string_view path) {
+  if (!TRY(exists(path))) return {};
+  TRY(tree_->remove(std::string(path)).with("remove " + url_of(path)));
+  return sync_parent(std::string(path));
+}
+
+// The token is the last name of the page in the prefix's folder.
+Result<ObjectPage> DirectoryStore::list_page(std::string_view prefix,
+                                             Listing listing,
+                                             std::string_view token) {
+  constexpr size_t kNameBytesPerPage = 64 * 1024;
+  const std::string folder = folder_of(prefix);
+  ObjectPage page;
+  Result<port::Tree::Page> names = tree_->list_after(folder, std::string(token), kNameBytesPerPage);
+  if (!names && names.error().code == Code::kNotFound) return page;
+  if (!names) return std::move(names).error().with("list " + path_);
+  for (const std::string& name : names->names) {
+    if (page.objects.size() >= kEntriesPerPage) return page;
+    page.next = name;
+    const std::string path = folder + name;
+    if (!path.starts_with(prefix)) continue;
+    const Result<port::FileStat> stat = tree_->stat(path);
+    if (!stat && stat.error().code == Code::kNotFound) continue;
+    if (!stat) return stat.error();
+    if (stat->type != port::FileType::kDirectory) {
+      page.objects.push_back({path, stat->size, stat->modified});
+    } else if (listing == Listing::kChildren) {
+      page.objects.push_back({path + "/"});
+    } else {
+      TRY(list(path + "/", listing, [&](const ObjectEntry& object) -> Result<> {
+        page.objects.push_back(object);
+        return {};
+      }));
+    }
+  }
+  if (names->is_last) page.next.clear();
+  return page;
+}
+
+}  // namespace coracle::backup

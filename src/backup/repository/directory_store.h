@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A directory as the place of backups. It stays open, so nothing is written beneath its mount point
+// if the disk goes away meanwhile.
+#pragma once
+
+#include "backup/repository/object_store.h"
+#include "backup/repository/rate_limit.h"
+
+namespace coracle::backup {
+
+// Fails unless `directory` is on a disk of its own. Otherwise it is most likely the empty mount
+// point of one, and backups would fill the device that they should outlast.
+Result<> check_disk_is_mounted(port::Disk& disk,
+                               const std::string& directory,
+                               const std::string& data_directory);
+
+class DirectoryStore final : public ObjectStore {
+ public:
+  DirectoryStore(std::unique_ptr<port::Tree> tree,
+                 std::string path,
+                 port::JobContext& context,
+                 Wall now,
+                 RateLimit rate)
+      : tree_(std::move(tree)),
+        path_(std::move(path)),
+        context_(context),
+        opened_wall_(now),
+        rate_(rate) {}
+
+  Result<> put(std::string_view path,
+               const node::ScratchFile& body,
+               std::string_view sha256) override;
+  Result<> get(std::string_view path, port::Extent range, node::ScratchFile& out) override;
+  Result<bool> exists(std::string_view path) override;
+  Result<> remove(std::string_view path) override;
+  Result<ObjectPage> list_page(std::string_view prefix,
+                               Listing listing,
+                               std::string_view token) override;
+  Wall now() const override { return opened_wall_ + (context_.now() - opened_); }
+  std::string url_of(std::string_view path) const override;
+
+ private:
+  Result<> make_parents(const std::string& path);
+  Result<> sync_parent(const std::string& path);
+  Result<> write_whole(const std::string& path, const node::ScratchFile& body);
+
+  const std::unique_ptr<port::Tree> tree_;
+  const std::string path_;
+  port::JobContext& context_;
+  const Wall opened_wall_;
+  const Mono opened_ = context_.now();
+  RateLimit rate_;
+};
+
+}  // namespace coracle::backup
