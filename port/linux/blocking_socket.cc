@@ -21,6 +21,8 @@ namespace coracle::port_linux {
 namespace {
 
 constexpr Duration kAttemptDelay = milliseconds(300);
+constexpr int kProbeIntervalSeconds = 15;
+constexpr int kUnansweredMsMax = 90'000;
 constexpr size_t kAddressesMax = 8;
 constexpr size_t kLookupStackBytes = 256 * 1024;
 
@@ -93,8 +95,13 @@ Result<LookupResult> look_up(const port::Endpoint& to, Duration timeout, int can
 class BlockingSocket final : public port::Socket {
  public:
   BlockingSocket(Fd fd, int cancel_event) : fd_(std::move(fd)), cancel_event_(cancel_event) {
-    const int on = 1;
-    ::setsockopt(fd_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    set_option(IPPROTO_TCP, TCP_NODELAY, 1);
+    // A caller may wait minutes for a slow peer. These end the wait if the link or a NAT gateway
+    // has lost the connection.
+    set_option(SOL_SOCKET, SO_KEEPALIVE, 1);
+    set_option(IPPROTO_TCP, TCP_KEEPIDLE, kProbeIntervalSeconds);
+    set_option(IPPROTO_TCP, TCP_KEEPINTVL, kProbeIntervalSeconds);
+    set_option(IPPROTO_TCP, TCP_USER_TIMEOUT, kUnansweredMsMax);
   }
 
   Result<size_t> receive(char* out, size_t bytes, Duration timeout) override {
@@ -119,6 +126,9 @@ class BlockingSocket final : public port::Socket {
   }
 
  private:
+  void set_option(int level, int name, int value) {
+    ::setsockopt(fd_.get(), level, name, &value, sizeof value);
+  }
   Result<> wait(short events, Duration timeout) {
     pollfd file{fd_.get(), events, 0};
     return wait_for({&file, 1}, timeout, cancel_event_);
