@@ -33,7 +33,8 @@ constexpr Form kBackupForms[] = {
     {"now", "[CLAIM]", "back up CLAIM, or the state and all labelled claims, to the repository"},
     {"list", "[CLAIM|PLACE]", "list the backups in the repository", kHasJson},
     {"verify", "FILE|ID|PLACE",
-     "read a whole backup, and check that it is intact; the ID latest means the newest ones",
+     "read a whole backup, and check that it is intact; the ID latest means the newest ones, and "
+     "-o needs a FILE",
      kHasJson},
     {"restore", "CLAIM [ID|PLACE]", "replace the files of a claim with those of a backup"},
     {"delete", "ID", "delete one backup from the repository"},

@@ -82,7 +82,8 @@ std::string node_problems(json::Node node) {
     const std::string_view status = condition["status"].string();
     const bool names_problem =
         type.ends_with("Pressure") || type.ends_with("Unavailable") || type.ends_with("Degraded") ||
-        has_word("StoreDamaged BackupFailed BackupUploadFailed OptionsIgnored", ' ', type);
+        has_word("StoreDamaged BackupFailed BackupUploadFailed BackupWarning OptionsIgnored", ' ',
+                 type);
     const bool is_bad = type == "Ready" ? status != "True" : status == "True" && names_problem;
     if (!is_bad) continue;
     std::string title(type == "Ready" ? "NotReady" : type);

@@ -42,7 +42,7 @@ constexpr RemoteCommand kRemoteCommands[] = {
     {"backup", "list", "namespace output", Trait::kReadOnly, 1},
     {"backup", "verify", "", Trait::kReadOnly, 1},
     {"backup", "restore", "namespace to force disable-eviction", 0, 2},
-    {"backup", "delete", "", 0, 1},
+    {"backup", "delete", "force", 0, 1},
     {"image", "ls", "output", kInspects},
     {"image", "pull", "", Trait::kPerDevice, 1},
     {"image", "load", "name platform", Trait::kPerDevice | Trait::kUploads | Trait::kCleansUp},

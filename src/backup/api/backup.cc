@@ -18,13 +18,19 @@ uint64_t weight_of(const Backup& backup) {
   return backup.bytes + backup.entries * kEntryBytes;
 }
 
-// Which backups are more than twice as large as all later ones. The state may well shrink.
+// Which backups are more than twice as large as all later ones, or the last with any data. The
+// state may well shrink.
 std::vector<bool> find_shrinking(std::span<const Backup> backups) {
   std::vector<bool> is_larger(backups.size());
   uint64_t largest = 0;
+  bool are_later_empty = true;
   for (size_t i = backups.size(); i-- > 0 && backups[i].series != kStateSeries;) {
-    is_larger[i] = i + 1 < backups.size() && weight_of(backups[i]) >= 2 * largest;
-    largest = std::max(largest, weight_of(backups[i]));
+    const Backup& backup = backups[i];
+    const bool is_last_with_data = are_later_empty && backup.is_in_repository() && backup.bytes > 0;
+    is_larger[i] = i + 1 < backups.size() && !backup.may_shrink &&
+                   (weight_of(backup) > 2 * largest || is_last_with_data);
+    largest = std::max(largest, weight_of(backup));
+    are_later_empty = are_later_empty && backup.bytes == 0;
   }
   return is_larger;
 }

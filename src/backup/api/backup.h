@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -42,9 +43,13 @@ struct Backup {
   uint64_t entries = 0;
   Id snapshot = {};
   Id tree = {};
+  bool may_shrink = false;  // The operator has accepted that later ones are much smaller.
 
   bool is_in_repository() const { return generation > 0; }
 };
+
+// By series, the time of the newest backup that may shrink.
+using AcceptedShrinks = std::map<std::string, Wall>;
 
 struct Retention {
   size_t last = 0;  // 0: nothing is ever removed

@@ -25,12 +25,12 @@ Result<Schedule> claim_schedule(json::Node claim, Duration default_interval) {
                     "\": use an interval such as 6h, or a cron schedule such as \"30 2 * * *\""}));
 }
 
-Result<Duration> claim_freeze_limit(json::Node claim) {
+Result<std::optional<Duration>> claim_freeze_limit(json::Node claim) {
   const std::string_view text =
       trim(claim["metadata"]["annotations"][kFreezeLimitAnnotation].string());
-  if (text.empty()) return kDefaultFreezeLimit;
+  if (text.empty()) return std::optional<Duration>();
   const Result<std::optional<Duration>> limit = cluster::parse_ttl(text);
-  if (limit && limit->value_or(minutes(61)) <= kFreezeLimitMax) return limit->value_or(Duration());
+  if (limit && limit->value_or(minutes(61)) <= kFreezeLimitMax) return limit;
   return fail(Code::kBadRequest, join({kFreezeLimitAnnotation, ": invalid duration \"",
                                        text.substr(0, 100), "\": use 1s to 1h"}));
 }

@@ -10,6 +10,8 @@ namespace coracle::backup {
 
 inline constexpr std::string_view kScheduleAnnotation = "coracle.io/backup-schedule";
 inline constexpr std::string_view kFreezeLimitAnnotation = "coracle.io/backup-freeze-limit";
+// The backups until this time are not kept merely because later ones are much smaller.
+inline constexpr std::string_view kAcceptShrinkAnnotation = "coracle.io/backup-accept-shrink";
 inline constexpr Duration kDefaultFreezeLimit = seconds(10);
 inline constexpr Duration kFreezeLimitMax = minutes(60);
 
@@ -23,6 +25,6 @@ struct Schedule {
 
 // Errors name the annotation.
 Result<Schedule> claim_schedule(json::Node claim, Duration default_interval);
-Result<Duration> claim_freeze_limit(json::Node claim);
+Result<std::optional<Duration>> claim_freeze_limit(json::Node claim);  // nothing: it names none
 
 }  // namespace coracle::backup

@@ -134,7 +134,9 @@ Result<> BackupController::add_request(uint64_t token, const std::vector<std::st
   if (writer_ == nullptr)
     return fail(Code::kUnavailable, "another server writes the backups by now");
   if (words[0] == kDeleteCommand) {
-    requests_.add_deletion(token, words.back());
+    requests_.add_deletion(
+        token,
+        {.kind = Task::Kind::kDelete, .backup_id = words.back(), .is_forced = words.size() > 2});
   } else if (words.size() > 1) {
     requests_.add_backup(token, {words.begin() + 1, words.end()});
   } else {

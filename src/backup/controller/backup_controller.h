@@ -15,7 +15,7 @@ namespace coracle::backup {
 inline constexpr std::string_view kTargetCommand =
     "backup-target";                                           // Target::json(), with the writer
 inline constexpr std::string_view kNowCommand = "backup-now";  // [SERIES...]; see requests.h
-inline constexpr std::string_view kDeleteCommand = "backup-delete";  // ID
+inline constexpr std::string_view kDeleteCommand = "backup-delete";  // [force] ID
 
 class BackupController final : api::Feed,
                                store::StandingListener,

@@ -146,8 +146,7 @@ std::optional<Task> BackupWriter::next_task(bool is_urgent) {
     on_task_done({state, fail(Code::kUnavailable, "this server has no quorum")});
   }
   if (is_urgent) return std::nullopt;
-  if (std::string id = requests.take_deletion(); !id.empty())
-    return Task{.kind = Task::Kind::kDelete, .backup_id = std::move(id)};
+  if (std::optional<Task> deletion = requests.take_deletion()) return deletion;
   while (true) {
     std::string series = requests.first_wanted_claim();
     if (series.empty()) series = timetable_.first_due_claim(now());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/controller/claim_backup.h"
 
+#include "backup/api/claim_settings.h"
 #include "nodeapi/volume/sync_wire.h"
 
 namespace coracle::backup {
@@ -90,7 +91,7 @@ class ClaimBackup {
 
 Result<> ClaimBackup::scan() {
   std::string arguments;
-  put_u64(arguments, static_cast<uint64_t>(task_.freeze_limit.ms()));
+  put_u64(arguments, static_cast<uint64_t>(task_.freeze_limit.value_or(kDefaultFreezeLimit).ms()));
   for (const TaskClaim& claim : task_.claims)
     nodeapi::put_text(arguments, claim.volume);
   const std::string trees = TRY(node_.call(Step::kOpen, arguments));

@@ -72,7 +72,8 @@ Result<api::ObjectRef> node_of(const api::State& state,
 
 Result<> add_claim(Task& task, const api::Object& claim, const api::Object& volume) {
   json::Tree tree;
-  task.freeze_limit = std::max(task.freeze_limit, TRY(claim_freeze_limit(claim.parse(tree))));
+  if (const std::optional<Duration> limit = TRY(claim_freeze_limit(claim.parse(tree))))
+    task.freeze_limit = std::min(task.freeze_limit.value_or(*limit), *limit);
   task.claims.push_back({claim_series(claim.ns(), claim.name()), std::string(claim.uid()),
                          std::string(volume.name())});
   return {};
@@ -89,6 +90,16 @@ std::vector<ScheduledClaim> labelled_claims(const api::State& state, Duration de
                       claim_schedule(claim->parse(tree), default_interval)});
   });
   return claims;
+}
+
+AcceptedShrinks accepted_shrinks(const api::State& state) {
+  AcceptedShrinks accepted;
+  api::for_each(state, api::kPersistentVolumeClaim, {}, [&](const api::ObjectRef& claim) {
+    if (const std::optional<Wall> time = parse_rfc3339(
+            api::skim(claim->text(), {"metadata", "annotations", kAcceptShrinkAnnotation})))
+      accepted[claim_series(claim->ns(), claim->name())] = *time;
+  });
+  return accepted;
 }
 
 // A claim that has just been bound is still empty. It waits for the next round, unless it has a

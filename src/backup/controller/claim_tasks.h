@@ -16,6 +16,7 @@ struct ScheduledClaim {
 
 // Those with the label coracle.io/backup=true. A Pending one has no data, so it is left out.
 std::vector<ScheduledClaim> labelled_claims(const api::State& state, Duration default_interval);
+AcceptedShrinks accepted_shrinks(const api::State& state);  // An invalid time accepts nothing.
 // Whether the change makes that list worth reading before the next round.
 bool changes_labelled_claims(const api::Change& change);
 

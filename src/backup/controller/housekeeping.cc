@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/controller/housekeeping.h"
 
+#include "backup/api/claim_settings.h"
 #include "backup/controller/task.h"
 #include "backup/parts/backup_objects.h"
 #include "backup/repository/prune.h"
@@ -68,14 +69,18 @@ Result<> Housekeeper::expire(const Backup& newest) {
   std::vector<Backup> own;
   std::ranges::copy_if(catalog_.series(newest.series), std::back_inserter(own),
                        [&](const Backup& each) { return each.owner == newest.owner; });
+  const auto accepted = options_.accepted_shrinks.find(newest.series);
+  for (Backup& backup : own)
+    backup.may_shrink =
+        accepted != options_.accepted_shrinks.end() && backup.time <= accepted->second;
   if (const Backup* larger = last_before_shrinking(own))
     report_.warnings.emplace_back(
         newest.series,
         join({"the backup ", describe(newest), " of ", series_title(newest.series),
               " is much smaller than ", describe(*larger),
               ", which is kept; check that the claim's disk is mounted. If its files were "
-              "deleted on purpose, run `coracle backup delete ",
-              larger->id, "`"}));
+              "deleted on purpose, annotate the claim with ",
+              kAcceptShrinkAnnotation, "=", rfc3339(larger->time)}));
   if (!may_delete()) return {};
   for (const Backup& backup : expired_backups(own, options_.retention)) {
     Result<> removed = catalog_.remove(backup);

@@ -23,6 +23,7 @@ struct HousekeepingOptions {
   uint64_t uploaded_bytes = 0;
   std::vector<Backup> deleted = {};  // by commands
   bool has_unfinished_backup = false;
+  AcceptedShrinks accepted_shrinks = {};
 };
 
 struct HousekeepingReport {

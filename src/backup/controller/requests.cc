@@ -26,8 +26,8 @@ void Requests::add_backup(uint64_t token, std::set<std::string> series) {
   requests_.push_back({token, std::move(series)});
 }
 
-void Requests::add_deletion(uint64_t token, std::string id) {
-  requests_.push_back({.token = token, .waiting = {}, .deletion = std::move(id)});
+void Requests::add_deletion(uint64_t token, Task deletion) {
+  requests_.push_back({.token = token, .waiting = {}, .deletion = std::move(deletion)});
 }
 
 void Requests::refuse(uint64_t token, const Error& error) {
@@ -37,9 +37,8 @@ void Requests::refuse(uint64_t token, const Error& error) {
 }
 
 bool Requests::has_work() const {
-  return std::ranges::any_of(requests_, [](const Request& each) {
-    return !each.waiting.empty() || !each.deletion.empty();
-  });
+  return std::ranges::any_of(
+      requests_, [](const Request& each) { return !each.waiting.empty() || each.deletion; });
 }
 
 bool Requests::wants(const std::string& series) const {
@@ -56,9 +55,9 @@ std::string Requests::first_wanted_claim() const {
   return {};
 }
 
-std::string Requests::take_deletion() {
+std::optional<Task> Requests::take_deletion() {
   for (Request& request : requests_) {
-    if (request.deletion.empty()) continue;
+    if (!request.deletion) continue;
     request.running.emplace();
     return std::exchange(request.deletion, {});
   }
@@ -117,8 +116,7 @@ void Requests::answer(const Request& request, std::string_view warnings) {
 
 void Requests::answer_finished(const Result<>& after, std::string_view warnings) {
   requests_.remove_if([&](Request& request) {
-    if (!request.waiting.empty() || !request.running.empty() || !request.deletion.empty())
-      return false;
+    if (!request.waiting.empty() || !request.running.empty() || request.deletion) return false;
     if (!after) note_error(request, {}, after.error());
     answer(request, warnings);
     return true;

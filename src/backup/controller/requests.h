@@ -26,13 +26,13 @@ class Requests {
   explicit Requests(RequestReplies& replies) : replies_(replies) {}
 
   void add_backup(uint64_t token, std::set<std::string> series);
-  void add_deletion(uint64_t token, std::string id);
+  void add_deletion(uint64_t token, Task deletion);
   void refuse(uint64_t token, const Error& error);
 
   bool has_work() const;  // that has not begun
   bool wants(const std::string& series) const;
   std::string first_wanted_claim() const;  // empty: none
-  std::string take_deletion();             // likewise
+  std::optional<Task> take_deletion();
   void note_start(const std::string& series);
   void note_result(const TaskResult& result);  // That of a deletion has no series.
   void show_progress(uint64_t bytes);
@@ -47,7 +47,7 @@ class Requests {
     std::set<std::string> waiting;
     std::set<std::string> running = {};
     std::set<std::string> failed = {};
-    std::string deletion = {};
+    std::optional<Task> deletion = {};
     std::string output = {};
     std::string error = {};
     bool may_retry = true;

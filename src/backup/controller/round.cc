@@ -26,7 +26,7 @@ class Round final : Interlude {
   Result<> run_urgent_tasks() override;
   Result<> run_task(const Task& task);
   Result<> open_writer();
-  Result<Backup> delete_backup(std::string_view id);
+  Result<Backup> delete_backup(const Task& task);
   Result<> report(TaskResult result);
 
   const RepositoryContext& context_;
@@ -51,16 +51,19 @@ Result<> Round::report(TaskResult result) {
   return host_.report(result);
 }
 
-Result<Backup> Round::delete_backup(std::string_view id) {
+Result<Backup> Round::delete_backup(const Task& task) {
   TRY(catalog_.load_all_parts());
-  Backup backup = TRY(catalog_.find(id));
+  Backup backup = TRY(catalog_.find(task.backup_id));
+  if (!task.is_forced && catalog_.series(backup.series).size() == 1)
+    return fail(Code::kConflict, join({backup.id, " is the only backup of ",
+                                       series_title(backup.series), "; use --force to delete it"}));
   TRY(catalog_.remove(backup));
   housekeeping_.deleted.push_back(backup);
   return backup;
 }
 
 Result<> Round::run_task(const Task& task) {
-  if (task.kind == Task::Kind::kDelete) return report({{}, delete_backup(task.backup_id)});
+  if (task.kind == Task::Kind::kDelete) return report({{}, delete_backup(task)});
   if (task.kind == Task::Kind::kClaims) {
     for (TaskResult& result : back_up_claims(task, *writer_, host_, *this))
       TRY(report(std::move(result)));
@@ -89,6 +92,7 @@ Result<HousekeepingReport> Round::run(HousekeepingMemory& memory) {
     TRY(open_writer());
   }
   housekeeping_.has_unfinished_backup = TRY(host_.has_unfinished_backup());
+  housekeeping_.accepted_shrinks = TRY(host_.read_accepted_shrinks());
   return keep_house(catalog_, writer_->index(), housekeeping_, memory);
 }
 

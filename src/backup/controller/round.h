@@ -15,6 +15,7 @@ class RoundListener : public RoundHost {
   // It comes before the first task.
   virtual Result<> report_catalog(Catalog& catalog) = 0;
   virtual Result<bool> has_unfinished_backup() = 0;  // It will be tried again soon.
+  virtual Result<AcceptedShrinks> read_accepted_shrinks() = 0;
 
  protected:
   ~RoundListener() = default;

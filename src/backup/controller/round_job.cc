@@ -64,6 +64,9 @@ class RoundJob::Worker final : public port::Job, RoundListener {
     return on_loop<bool>([&] { return loop_.owner_.has_unfinished_backup(); });
   }
 
+  Result<AcceptedShrinks> read_accepted_shrinks() override {
+    return on_loop<AcceptedShrinks>([&] { return accepted_shrinks(loop_.context_.store); });
+  }
   Result<std::optional<Task>> next_task(bool is_urgent) override {
     return on_loop<std::optional<Task>>([&] { return loop_.owner_.next_task(is_urgent); });
   }

@@ -24,8 +24,9 @@ struct Task {
   std::vector<TaskClaim> claims = {};  // They share one instant.
   std::string node = {};
   bool is_own_node = false;
-  Duration freeze_limit = {};
-  std::string backup_id = {};  // to delete
+  std::optional<Duration> freeze_limit = {};  // the shortest that a claim names
+  std::string backup_id = {};                 // to delete
+  bool is_forced = false;                     // even if it is the only one of its series
 };
 
 struct TaskResult {

@@ -68,7 +68,8 @@ Result<> walk_entries(BlobReader& reader,
   TRY(queue.append(root.raw()));
   TreeNode entry;
   for (uint64_t at = 0; at < queue.size(); at += sizeof(Id)) {
-    TreeReader& tree = *TRY(reader.open_tree(TRY(queue.read_value<Id>(at))));
+    const Id id = TRY(queue.read_value<Id>(at));
+    TreeReader& tree = *TRY(reader.open_tree(id));
     while (TRY(tree.next(entry))) {
       if (TRY(visit(entry, tree.content())) && entry.subtree)
         TRY(queue.append(entry.subtree.raw()));

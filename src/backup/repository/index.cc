@@ -91,7 +91,9 @@ Result<> Index::load() {
     if (!read && read.error().code == Code::kNotFound)
       return fail(Code::kUnavailable, join({repository_.url(), " is being pruned; try again"}));
     if (!read && read.error().code != Code::kCorrupt) return read;
-    if (!read) damage_ = read.error().message + "; run `restic repair index`";
+    if (!read)
+      damage_ = read.error().message +
+                "; run `restic repair index` (before restic 0.16: `rebuild-index`)";
     add_file(file);
   }
   return {};

@@ -79,6 +79,7 @@ Result<int> request_backup(const Arguments& arguments) {
                       "\": `coracle backup list` shows the IDs of the backups"}));
   std::vector<std::string> words{
       std::string(deletes ? backup::kDeleteCommand : backup::kNowCommand)};
+  if (deletes && arguments.config.force) words.emplace_back("force");
   if (operands.size() > 1)
     words.push_back(deletes ? operands[1] : TRY(named_series(arguments.config, operands[1])));
   port_linux::Machine machine;

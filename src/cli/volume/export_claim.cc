@@ -2,6 +2,7 @@
 #include "backup/api/claim_settings.h"
 #include "backup/api/protocol.h"
 #include "base/bytes.h"
+#include "base/search.h"
 #include "cli/cli.h"
 #include "cli/progress_bar.h"
 #include "cli/volume/api_stream.h"
@@ -12,16 +13,29 @@
 namespace coracle::cli {
 namespace {
 
-Error incomplete_export(VolumeApi& api, const Claim& claim, const Error& error) {
-  const Result<std::string> cause = api.session().get(
+Result<std::string> last_export_error(VolumeApi& api, const Claim& claim) {
+  return api.session().get(
       volume_route(claim.node_name(), object_name(claim.volume()), backup::kExportErrorRequest));
+}
+
+Error incomplete_export(VolumeApi& api, const Claim& claim, const Error& error) {
+  const Result<std::string> cause = last_export_error(api, claim);
   return refused(
       {"the archive is incomplete: ", cause && !cause->empty() ? *cause : error.message});
 }
 
+// A node that lacks this request would send files of different times, and call that a success.
+Result<> check_node_fixes_an_instant(VolumeApi& api, const Claim& claim) {
+  const Result<std::string> answer = last_export_error(api, claim);
+  if (answer || !contains(answer.error().message, "path not found")) return {};
+  return refused(
+      {"node ", claim.node_name(), " cannot export the files as of one instant; upgrade it"});
+}
+
 // The node answers 202 until it has the claim's files as of one instant.
 Result<> open_export(VolumeApi& api, const Claim& claim, ApiStream& stream) {
-  const Duration freeze_limit = TRY(backup::claim_freeze_limit(claim.object()));
+  const Duration freeze_limit =
+      TRY(backup::claim_freeze_limit(claim.object())).value_or(backup::kDefaultFreezeLimit);
   const std::string request =
       join({backup::kArchiveRequest, "?id=", std::to_string(api.machine().random().next()),
             "&freeze=", std::to_string(freeze_limit.ms())});
@@ -40,6 +54,7 @@ Result<> export_claim(VolumeApi& api, Claim& claim, const std::string& path) {
       return refused({"compression is not supported; export to - and pipe that into gzip or zstd"});
   }
   TRY(claim.check_readable());
+  TRY(check_node_fixes_an_instant(api, claim));
   ApiStream stream(api);
   TRY(open_export(api, claim, stream));
   ArchiveOutput output(path);
