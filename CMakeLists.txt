@@ -298,6 +298,9 @@ if(CORACLE_TESTS)
       else()
         target_precompile_headers(${unit}_test REUSE_FROM base_test)
       endif()
+      if(unit STREQUAL "nodeapi")
+        target_link_libraries(${unit}_test PRIVATE backup)  # which writes the archives
+      endif()
       if(unit STREQUAL "peer")
         target_link_libraries(${unit}_test PRIVATE port_linux)  # over both ports
       endif()
@@ -396,7 +399,7 @@ if(CORACLE_FUZZ)
   foreach(source ${fuzzers})
     get_filename_component(target ${source} NAME_WE)
     add_executable(fuzz_${target} ${source})
-    target_link_libraries(fuzz_${target} PRIVATE nodeapi cluster node proxy store api cel peer raft http pki json port_sim)
+    target_link_libraries(fuzz_${target} PRIVATE backup nodeapi cluster node proxy store api cel peer raft http pki json port_sim)
     target_link_options(fuzz_${target} PRIVATE -fsanitize=fuzzer)
   endforeach()
   find_package(OpenSSL 3 REQUIRED)  # the judge of these two

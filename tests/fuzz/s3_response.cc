@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Nothing that an S3 server says can leave its folder, or put a control character into a message.
-#include "cluster/offsite/backup_name.h"
-#include "http/s3/responses.h"
+// Nothing that an S3 server says can put a control character into a message, or pass for the name
+// of another backup.
+#include "backup/parts/backup_name.h"
+#include "backup/s3/responses.h"
 #include "http/syntax.h"
 
 namespace coracle {
 namespace {
 
 void run(const std::string& text) {
-  ASSERT(
-      http::is_field_value(http::s3_error({301, {{"x-amz-bucket-region", text}}}, text).message));
-  const Result<http::S3Page> page = http::parse_s3_listing(text);
+  const Error error =
+      backup::s3_error({301, {{"x-amz-bucket-region", text}}}, text, {"name", "secret"});
+  ASSERT(http::is_field_value(error.message));
+  const Result<backup::ObjectPage> page = backup::parse_s3_listing(text, 1);
   if (!page) return;
-  for (const std::string& name : page->names)
-    ASSERT(name.find('/') == std::string::npos);
-  const std::vector<cluster::BackupName> backups = cluster::parse_backup_names(page->names);
-  if (backups.empty()) return;
-  ASSERT(cluster::expired_backups(backups, backups.back().owner, 1).size() < backups.size());
-  ASSERT(cluster::choose_backup(backups, {&backups.back().key, 1}, "")->newest == backups.back());
+  for (const backup::ObjectEntry& object : page->objects) {
+    const std::optional<backup::BackupName> name = backup::BackupName::parse(object.path);
+    ASSERT(!name || name->text() == object.path);
+  }
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ void run(std::string_view input) {
   }
   ASSERT(disk.list("/")->size() == 3 && *disk.read_file("/key") == "secret" &&
          disk.stat("/key")->mode == 0600);
-  SyncSource source(disk, "/copy", 0);
+  SyncSource source({disk, "/"}, "/copy");
   static_cast<void>(source.answer(kEntriesRequest, {}, {}));
   static_cast<void>(source.answer(kBlocksRequest, input, {}));
 }

@@ -4,34 +4,18 @@
 
 #include "node/image/layer.h"
 #include "node/volume/kept_store.h"
-#include "nodeapi/volume/claim_archive.h"
 #include "nodeapi/volume/mirror.h"
 #include "nodeapi/volume/staging.h"
 #include "nodeapi/volume/sync_source.h"
 #include "nodeapi/volume/tar_header.h"
 #include "port/sim/world.h"
+#include "tests/unit/backup/claim_fixture.h"
 #include "tests/unit/node/image/string_source.h"
 #include "tests/unit/node/tar_writer.h"
+#include "tests/unit/nodeapi/describe_tree.h"
 
 namespace coracle::nodeapi {
 namespace {
-
-std::string describe_tree(port::Disk& disk,
-                          const std::string& root,
-                          const std::string& path = ".") {
-  const auto tree = disk.tree(root);
-  if (!tree) return "absent";
-  const port::FileStat stat = *(*tree)->stat(path);
-  std::string text =
-      join({path, " ", std::to_string(stat.mode), " ", std::to_string(stat.uid), " "});
-  if (stat.type == port::FileType::kSymlink) return text + *(*tree)->read_link(path) + "\n";
-  if (stat.type == port::FileType::kFile)
-    return text + node::digest_of(*disk.read_file(join({root, "/", path}))) + "\n";
-  const std::vector<std::string> names = *(*tree)->list(path);
-  for (const std::string& name : names)
-    text += describe_tree(disk, root, join({path, "/", name}));
-  return text;
-}
 
 class ClaimCopy : public ::testing::Test, public SyncPeer {
  protected:
@@ -85,21 +69,26 @@ class ClaimCopy : public ::testing::Test, public SyncPeer {
     node::SpaceGuard space(target, "/", {});
     return node::unpack_volume(bytes, **target.tree(copy), space);
   }
-  ClaimArchive archive() { return {source, "/claim", source.tree("/claim").value(), 0}; }
+  std::string archive() {
+    backup::Capture capture({{source, "/"}, {}, {}, {}});
+    EXPECT_TRUE(capture.open({"pv", {"/claim", "data"}}, world.machine().random()));
+    backup::FakeWriters nobody;
+    EXPECT_TRUE(capture.approach(false, nobody));
+    return *backup::read_archive(capture);
+  }
 
   port_sim::World world{1};
   port::Disk& source = world.machine().disk();
   port_sim::SimDisk target_disk{2, world.machine().clock()};
   port::Disk& target = target_disk;
   const std::string copy = "/storage/pv.transfer/01";
-  SyncSource sync{source, "/claim", 0};
+  SyncSource sync{{source, "/"}, "/claim"};
   std::optional<std::string> forged;
   size_t block_bytes = 0;
 };
 
 TEST_F(ClaimCopy, OnlyAWholeArchiveIsImported) {
-  ClaimArchive stream = archive();
-  const std::string whole = *node::read_whole(stream, SIZE_MAX);
+  const std::string whole = archive();
   ASSERT_TRUE(unpack(whole));
   EXPECT_EQ(describe_tree(target, copy), describe_tree(source, "/claim"));
   for (size_t size = 0; size < whole.size(); size += 256)
@@ -116,19 +105,6 @@ TEST_F(ClaimCopy, AnArchiveWritesNothingOutside) {
   for (const char* link : {"/etc", "../../../etc"})
     EXPECT_TRUE(unpack(tar_end(tar_entry("l", "", '2', link) + tar_entry("l/key", "x"))));
   EXPECT_EQ(describe_tree(target, "/etc"), before);
-}
-
-TEST_F(ClaimCopy, AnExportOutlastsChangesButNotTheLossOfItsDirectory) {
-  ClaimArchive stream = archive();
-  std::string start(8192, '\0');  // It ends inside a.txt.
-  ASSERT_TRUE(node::read_all(stream, start.data(), start.size()));
-  put("a.txt", "short");
-  ASSERT_TRUE(source.remove("/claim/link"));
-  ASSERT_TRUE(unpack(start + *node::read_whole(stream, SIZE_MAX)));
-  EXPECT_EQ(*target.read_file(copy + "/z"), "last");
-  ClaimArchive late = archive();
-  ASSERT_TRUE(source.rename("/claim", "/old") && source.make_directories("/claim"));
-  EXPECT_FALSE(node::read_whole(late, SIZE_MAX));
 }
 
 TEST(TarHeader, HoldsNamesOfEveryLengthAndLargeFiles) {
@@ -228,8 +204,7 @@ TEST_F(ClaimCopy, APowerCutAtAnyStepLeavesBothCopiesWhole) {
 TEST_F(ClaimCopy, AMountPointIsReplacedInPlaceThroughAnyPowerCut) {
   put("lost+found/#12", "rescued");
   ASSERT_TRUE((*source.tree("/claim"))->set_owner("", 999, 999));
-  ClaimArchive stream = archive();
-  const std::string whole = *node::read_whole(stream, SIZE_MAX);
+  const std::string whole = archive();
   // `phase` stands for the annotation. The claim has entries of the same names as the archive.
   const auto import = [&](port::Disk& disk, int& phase) -> Result<> {
     Staging staging(disk, "/usb", "01", InstallMethod::kInPlace);
@@ -281,16 +256,6 @@ TEST_F(ClaimCopy, APodCannotLeadAnImportOutOfItsClaim) {
   EXPECT_FALSE(staging.open_copy());
   EXPECT_TRUE(staging.remove());
   EXPECT_TRUE(target.stat("/etc/key"));
-}
-
-TEST_F(ClaimCopy, TimesOutsideTheRangeOfATarHeaderSurvive) {
-  for (const Wall at : {unix_time(9'000'000'000), unix_time(-86'400), Wall{-500'000'000},
-                        Wall{-1'250'000'000}, Wall{9'000'000'000'000'000'001}}) {
-    ASSERT_TRUE((*source.tree("/claim"))->set_modified("z", at));
-    ClaimArchive stream = archive();
-    ASSERT_TRUE(unpack(*node::read_whole(stream, SIZE_MAX)));
-    EXPECT_EQ(target.stat(copy + "/z")->modified.ns, at.ns);
-  }
 }
 
 TEST_F(ClaimCopy, ACopyWithoutItsSealIsNotInstalled) {
