@@ -12,6 +12,19 @@ s3() {  # s3 METHOD PATH [CURL_OPTIONS...]
 }
 s3_keys() { s3 GET "?list-type=2&prefix=${1//\//%2F}" | tr '<' '\n' | sed -n 's/^Key>//p'; }  # s3_keys PREFIX
 s3_repository() { s3_keys "$1/restic-" | sed -n "s|\(.*\)/config$|s3:http://$S3_HOST:8333/site/\1|p"; }  # s3_repository FOLDER: as restic names them
+s3_snapshots() { s3_keys "$1/restic-" | sed -n '\|/snapshots/[0-9a-f]\{64\}$|p'; }  # s3_snapshots FOLDER: one key for each backup
+s3_packs() { s3_keys "$1/restic-" | sed -n '\|/data/|p'; }  # s3_packs FOLDER
+s3_count() { s3_snapshots "$1" | wc -l; }
+s3_has_new() { s3_snapshots "$1" | grep -vxF "$2"; }  # s3_has_new FOLDER KNOWN_KEYS
+await_uploads() {  # await_uploads FOLDER COUNT
+  local known
+  for _ in $(seq "$2"); do
+    known=$(s3_snapshots "$1")
+    eventually 30 s3_has_new "$1" "$known"
+  done
+}
+slow_uploads() { tc qdisc replace dev p9 root tbf rate "$1" burst 16kb latency 400ms; }  # slow_uploads RATE: what the bucket receives
+mend_uploads() { tc qdisc del dev p9 root; mend 9; }
 upload_problem_has() { node_condition "$1" BackupUploadFailed message | grep -- "$2"; }  # upload_problem_has N PATTERN
 restore_on() { host "$1" "$CORACLE" restore "${@:2}" --data-dir "$WORK/h$1/data" --node-name "h$1" "${S3_OPTIONS[@]}"; }
 

@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# needs: weed curl openssl g++
+# needs: weed restic curl openssl g++
 # Backups go to S3 by a Secret that only one server names. All clocks are five years ahead. Each failure shows on the leader's Node.
 . "$TOP/tests/cluster/s3.sh"
+. "$TOP/tests/cluster/backups.sh"
 own_hosts 6 7 8 9
 start_s3
 make_clock
 for n in 6 7 8; do jump $n $((5 * 365 * 86400)); done
-shifted start_server 6 --etcd-s3 --etcd-s3-config-secret s3 --backup-interval 2s --backup-retention 5 --token abcdef.0123456789abcdef
+shifted start_server 6 --etcd-s3 --etcd-s3-config-secret s3 --backup-interval 2s --backup-retention 5 --token abcdef.0123456789abcdef \
+  --backup-keep-daily 0 --backup-keep-weekly 0
 export KUBECONFIG=$WORK/h6/kubeconfig
 eventually 20 is_ready 6
 contains "the log" "$(cat "$WORK/h6/log")" "only the Secret's etcd-s3-retention"
@@ -50,31 +52,45 @@ verify() { host 6 "$CORACLE" backup verify "s3://site/$1" --secrets-key "$2" "${
 key=$WORK/h6/data/pki/secrets.key
 eventually 20 verify "hall 1/ü&+" "$key"
 set_key folder a
-await_uploads a/state/ 1
+await_uploads a 1
 
 # The copy of the key from before a rotation keeps one backup.
 cp "$key" "$WORK/h6/old.key"
+former=$(s3_repository a)
 on 6 secrets rotate
-await_uploads a/state/ 4
-eventually_equal 20 3 s3_count a/state/
+await_uploads a 4
+eventually_equal 20 3 s3_count a
 refuses "needs a newer secrets.key" verify a "$WORK/h6/old.key"
-verify "$(s3_backups a/state/ | sed -n 1p)" "$WORK/h6/old.key"
+verify "$(s3_snapshots a | grep -F "${former##*/}")" "$WORK/h6/old.key"
 
 # The link breaks in the middle of an upload, and then the leader loses power in the middle of one.
-unfinished() { comm -23 <(s3_keys a/parts/state/ | cut -d/ -f4 | sort -u) <(s3_backups a/state/ | cut -d/ -f3 | sort) | grep .; }
-slow 9 4mbit
-eventually 20 unfinished
+received_bytes() { host 9 cat /proc/net/dev | awk '$1 == "eth0:" {print $2}'; }
+has_received() { [ "$(received_bytes)" -ge "$1" ]; }
+begin_slow_upload() {  # begin_slow_upload NAME: of three new Secrets. The bucket has a part of them afterwards.
+  local before i
+  slow_uploads 2mbit
+  before=$(received_bytes)
+  for i in 1 2 3; do
+    head -c 700000 /dev/urandom > "$WORK/h6/bulk"
+    k create secret generic "$1-$i" --from-file "$WORK/h6/bulk"
+  done
+  eventually 30 has_received $((before + 1300000))
+}
+begin_slow_upload outage
 cut_off 9 6 7 8
 eventually 30 problem_has "time"
-mend 9
-await_uploads a/state/ 1
+mend_uploads
+await_uploads a 1
 eventually 20 problem_has "the problem is gone"
-slow 9 4mbit
 first=$(leader_by 6)
-eventually 20 unfinished
+begin_slow_upload power-cut
 crash "$first"
-mend 9
-await_uploads a/state/ 2
-uploads_with_parts() { s3_keys a/parts/state/ | cut -d/ -f4 | sort -u | wc -l; }
-eventually_equal 20 3 uploads_with_parts
+mend_uploads
+await_uploads a 2
+eventually_equal 20 3 s3_count a
 lacks "the logs" "$(cat "$WORK"/h[678]/log)" "$S3_SECRET"
+
+# Both repositories are whole, also after the other servers have lost power.
+for n in 6 7 8; do [ $n = "$first" ] || crash $n; done
+restic_in "$former" "$WORK/h6/old.key" check --read-data
+restic_in "$(s3_repository a | grep -vxF "$former")" "$key" check --read-data

@@ -57,7 +57,10 @@ provision "$primary"
 { s3_settings; echo 'backup-interval: 1m'; } >> coracle.yaml
 board provision "$primary" coracle.yaml
 repair
-has_backups() { [ "$(s3_backups '' | xargs -rn 1 dirname | sort -u | wc -l)" = 2 ]; }
+has_backups() {
+  local listed
+  listed=$(on 1 'coracle backup list') && [[ $listed == *"cluster state"* && $listed == *default/data* ]]
+}
 await has_backups
 key=$(on 1 'base64 /var/lib/coracle/pki/secrets.key')
 
