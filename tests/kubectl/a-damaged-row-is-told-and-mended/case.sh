@@ -13,14 +13,19 @@ k create -f - << END
 END
 kn run steady --image=coracle.local/demo:1 -- sleep 4711
 kn wait --for=condition=Ready pod/steady --timeout=120s
+k create -f - << END
+{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "of-steady", "namespace": "$NS", "ownerReferences": [{"apiVersion": "v1",
+ "kind": "Pod", "name": "steady", "uid": "$(kn get pod steady -o 'jsonpath={.metadata.uid}')"}]}}
+END
 runs=$(pgrep -f '^sleep 4711')
 stop_server
 "$TOP/tests/lib/damage_rows.py" "$WORK/data" "/registry/configmaps/$NS/precious" "/registry/pods/$NS/steady"
 start_server
 refuses 'is damaged: its checksum does not match' kn get configmap precious
 eventually_equal 25 True condition status
-contains message "$(condition message)" ": delete and recreate the object"
-tells() { lost | grep -q "/$1: delete and recreate the object"; }
+advice="\`coracle restore\` a backup, or delete and recreate the object, which also deletes what it owns"
+contains message "$(condition message)" ": $advice"
+tells() { lost | grep -qF "/$1: $advice"; }
 eventually 10 tells "configmaps/$NS/precious"
 eventually 10 tells "pods/$NS/steady"
 equal other "$(kn get configmap other -o 'jsonpath={.data.a}')" 1
@@ -31,3 +36,7 @@ k get pods -A > /dev/null
 eventually_equal 10 "" processes '^sleep 4711'
 kn create configmap precious --from-literal=a=2
 equal precious "$(kn get configmap precious -o 'jsonpath={.data.a}')" 2
+# What the two owned is deleted, as the advice warns, at the latest with the next start.
+stop_server
+start_server
+eventually_equal 10 "" kn get configmap of-steady other --ignore-not-found -o name
