@@ -46,5 +46,6 @@ inline constexpr size_t kOfferedBlobsMax = 2048;
 inline constexpr size_t kFetchBytes = 256 * 1024;
 inline constexpr size_t kVolumesPerSessionMax = 32;
 inline constexpr size_t kChunkBytesMax = 512 * 1024;
+inline constexpr size_t kReplyBytesMax = kFetchBytes + kChunkBytesMax + 4096;
 
 }  // namespace coracle::backup

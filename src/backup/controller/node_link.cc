@@ -8,7 +8,6 @@
 namespace coracle::backup {
 namespace {
 
-constexpr size_t kReplyBytesMax = kFetchBytes + kChunkBytesMax + 4096;
 constexpr Duration kCheckNodeAfter = seconds(10);  // of silence
 
 bool is_node_lost(const api::State& state, std::string_view name) {

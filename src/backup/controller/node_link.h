@@ -29,7 +29,7 @@ class NodeLink final : StepReply, http::ClientEvents {
 
  private:
   Result<> send_over_network(std::string_view volume, std::string request);
-  void on_reply(const Result<std::string>& reply) override { reply_ = reply; }
+  void on_reply(Result<std::string>&& reply) override { reply_ = std::move(reply); }
   void on_head(int status, const std::vector<http::Header>&) override { status_ = status; }
   void on_body(std::string_view bytes) override;
   void on_end() override;

@@ -90,7 +90,7 @@ void BackupSession::on_alarm(port::Timer&) {
   StepReply& reply = *std::exchange(reply_, nullptr);
   if (!result_) return reply.on_reply(std::string(1, '\0'));
   if (!*result_ || step_ == Step::kCommit) cancel();
-  reply.on_reply(*result_);
+  reply.on_reply(std::move(*result_));
 }
 
 void BackupSession::forget(StepReply& reply) {

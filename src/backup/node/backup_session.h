@@ -11,7 +11,8 @@ namespace coracle::backup {
 
 class StepReply {
  public:
-  virtual void on_reply(const Result<std::string>& reply) = 0;
+  // A caller that repeats no answered request may take the text.
+  virtual void on_reply(Result<std::string>&& reply) = 0;
 
  protected:
   ~StepReply() = default;

@@ -144,6 +144,7 @@ Result<std::string> ClaimUpload::fetch(std::string_view wanted) {
   if (wanted.size() != offered_.size())
     return fail(Code::kBadRequest, "the request does not match the offer");
   std::string out;
+  out.reserve(kReplyBytesMax);  // Untouched pages take no memory.
   while (out.size() < kFetchBytes && (sending_.size > 0 || fetched_ < offered_.size())) {
     if (sending_.size > 0) {
       const auto count = static_cast<size_t>(std::min<uint64_t>(sending_.size, kFetchBytes));

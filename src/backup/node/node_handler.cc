@@ -65,7 +65,7 @@ Result<> NodeHandler::route(const http::Request& request, http::Response& respon
   return submitted;
 }
 
-void NodeHandler::HttpReply::on_reply(const Result<std::string>& reply) {
+void NodeHandler::HttpReply::on_reply(Result<std::string>&& reply) {
   http::Response& to = response;
   owner_.replies_.remove_if([this](const HttpReply& each) { return &each == this; });
   if (reply)

@@ -43,7 +43,7 @@ class NodeHandler final : public nodeapi::ClaimContentHandler,
     http::Response& response;
 
    private:
-    void on_reply(const Result<std::string>& reply) override;
+    void on_reply(Result<std::string>&& reply) override;
     NodeHandler& owner_;
   };
 

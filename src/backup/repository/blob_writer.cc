@@ -22,10 +22,9 @@ BlobWriter::BlobWriter(Repository& repository, Index& index)
 
 Result<bool> BlobWriter::has(BlobType type, const Id& id) const {
   const OpenPack& pack = open_[static_cast<size_t>(type)];
-  const uint32_t prefix = get_u32(id.bytes.data());
-  for (size_t i = 0; i < pack.id_prefixes.size(); ++i) {
-    if (pack.id_prefixes[i] == prefix && pack.blobs[i].id == id) return true;
-  }
+  if (pack.has_id_prefix[get_u32(id.bytes.data()) % kIdPrefixes] &&
+      std::ranges::count(pack.blobs, id, &PackedBlob::id) > 0)
+    return true;
   return index_.has_intact(type, id);
 }
 
@@ -43,7 +42,7 @@ void BlobWriter::note_added(OpenPack& pack, PackedBlob blob, uint64_t offset) {
   blob.bytes = static_cast<uint32_t>(pack.bytes.size() - offset);
   added_bytes_ += blob.bytes;
   pack.blobs.push_back(blob);
-  pack.id_prefixes.push_back(get_u32(blob.id.bytes.data()));
+  pack.has_id_prefix[get_u32(blob.id.bytes.data()) % kIdPrefixes] = true;
 }
 
 Result<Id> BlobWriter::add_plain(BlobType type, std::string_view plain) {
@@ -96,7 +95,7 @@ Result<> BlobWriter::upload_pack(OpenPack& pack) {
   TRY(index_.add_pack(id, pack.blobs));
   TRY(unindexed_.add_pack(id, pack.blobs));
   pack.blobs.clear();
-  pack.id_prefixes.clear();
+  pack.has_id_prefix.assign(kIdPrefixes, false);
   TRY(pack.bytes.truncate(0));
   const bool is_due =
       unindexed_.blobs() >= kBlobsPerIndexFile || job.now() - unindexed_since_ > kIndexAfter;

@@ -28,10 +28,12 @@ class BlobWriter {
   uint64_t uploaded_bytes() const { return uploaded_bytes_; }
 
  private:
+  static constexpr size_t kIdPrefixes = 1 << 18;
+
   struct OpenPack {
     node::ScratchFile bytes;
     std::vector<PackedBlob> blobs = {};
-    std::vector<uint32_t> id_prefixes = {};  // of the blobs, for a quick search
+    std::vector<bool> has_id_prefix = std::vector<bool>(kIdPrefixes);  // It saves most searches.
   };
 
   Result<OpenPack*> pack_with_room(BlobType type, uint64_t bytes);

@@ -9,6 +9,7 @@ namespace {
 
 constexpr int64_t kScryptCost = 1024;  // The password is a random key, so it needs no stretching.
 constexpr size_t kSaltBytes = 64;
+constexpr uint64_t kPieceBytes = 16 * 1024;  // The allocator maps new pages for each large buffer.
 
 std::string random_bytes(port::Random& random, size_t count) {
   std::string bytes(count, '\0');
@@ -73,11 +74,13 @@ Result<> RepositoryKey::encrypt(const node::ScratchFile& plain,
   pki::AesCtr cipher(parts_.encryption, piece);
   pki::Poly1305 mac(poly1305_key(piece));
   TRY(out.append(piece));
-  TRY(plain.for_each_piece([&](std::string_view bytes) {
-    cipher.apply(piece = bytes);
+  for (uint64_t offset = 0; offset < plain.size(); offset += piece.size()) {
+    piece.resize(static_cast<size_t>(std::min(kPieceBytes, plain.size() - offset)));
+    TRY(plain.read_at(offset, piece.data(), piece.size()));
+    cipher.apply(piece);
     mac.add(piece);
-    return out.append(piece);
-  }));
+    TRY(out.append(piece));
+  }
   const pki::Poly1305::Tag tag = mac.finish();
   return out.append({tag.data(), tag.size()});
 }
