@@ -26,10 +26,11 @@ new_claim() {  # new_claim NAME N: empty, and bound on that host
   mkdir -p "$WORK/$CASE.empty"
   tar -c -C "$WORK/$CASE.empty" --mode 777 . | "$CORACLE" volume import "$1" - --to "h$2" --kubeconfig "$KUBECONFIG" > /dev/null 2>&1
 }
-local_claim() {  # local_claim NAME N PATH
+local_claim() { claim_on_node "$1" "$3" "h$2"; }  # local_claim NAME N PATH
+claim_on_node() {  # claim_on_node NAME PATH NODE
   k create -f - > /dev/null << END
 {apiVersion: v1, kind: PersistentVolume, metadata: {name: $1}, spec: {storageClassName: $1, capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce],
-  local: {path: "$3"}, nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [h$2]}]}]}}}}
+  local: {path: "$2"}, nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [$3]}]}]}}}}
 ---
 {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: $1}, spec: {storageClassName: $1, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
 END
@@ -69,4 +70,12 @@ spec:
         volumeMounts: [{name: usr, mountPath: /host/usr, readOnly: true}, {name: etc, mountPath: /host/etc, readOnly: true},
           {name: dev, mountPath: /host/dev}, {name: tests, mountPath: /host/srv, readOnly: true}, {name: opt, mountPath: /host/opt, readOnly: true}$mounts]}
 END
+}
+
+DIRECTORY_S3_OPTIONS=(--etcd-s3 --etcd-s3-bucket b --etcd-s3-endpoint http://127.0.0.1:9000 --etcd-s3-access-key id --etcd-s3-secret-key secret)
+start_directory_s3() {  # start_directory_s3 N DIRECTORY [COMMAND...]: directory_s3.py on that host's loopback
+  mkdir -p "$2"
+  host "$1" python3 "$TOP/tests/cluster/directory_s3.py" 9000 "${@:2}" < /dev/null > "$WORK/h$1/s3.log" 2>&1 &
+  disown $!
+  eventually 20 host "$1" bash -c ': < /dev/tcp/127.0.0.1/9000'
 }

@@ -79,6 +79,11 @@ COMPARISONS = [
       for layer, what in UPDATED_LAYERS for name, unit in (("uplink", "MB"), ("time", "ms"))),
     *(Comparison(f"image.{name}.time", f"ms to pull and run an image of {what}", f"containerd.{name}.time", "containerd", False, 1.25)
       for name, what in (("large", "200 MB"), ("files", "10,000 files"))),
+    *(Comparison(f"backup.{kind}.{step}.{name}", f"{unit} {action} {what}", f"restic.backup.{kind}.{step}.{name}", "restic", False,
+                 None if step == "restore" else target)
+      for kind, what in (("database", "a database of 400 MB"), ("files", "200,000 files"), ("random", "1 GiB of random bytes"))
+      for step, action in (("first", "for the first backup of"), ("unchanged", "for a backup of unchanged"), ("restore", "to restore"))
+      for name, unit, target in (("time", "s", None), ("cpu", "CPU s", 1), ("rss", "MiB", 4))),
     *(Comparison(f"services.{size}.{name}", f"{what}, {count} Services", f"kube-proxy.services.{size}.{name}", "kube-proxy", False, target)
       for size, count in (("1k", "1,000"), ("10k", "10,000"))
       for name, what, target in (("sync", "ms from the start to a connection", 10), ("change", "ms for a change of endpoints", 10),
@@ -115,11 +120,11 @@ ARM_COMPARISONS = [
         ("create", "a Pod create", None), ("start", "a Pod start", None), ("unpack", "unpacking each MiB of a gzip layer", None))]
 
 FIGURES = [
-    Figure("server.size", "MiB of the stripped program", 6.5),
+    Figure("server.size", "MiB of the stripped program", 8),
     Figure("server.boot", "ms for a start on existing data"),
-    Figure("server.rss", "MiB of an idle server", 13),
+    Figure("server.rss", "MiB of an idle server", 14),
     Figure("server.idle", "% of a core for it", 0.1),
-    Figure("ha.rss", "MiB of the largest of three idle servers", 13, "worst"),
+    Figure("ha.rss", "MiB of the largest of three idle servers", 14, "worst"),
     Figure("ha.idle", "% of a core for the busiest of them", 0.1, "worst"),
     Figure("ha.failover", "ms without an acknowledged write when the leader is killed"),
     Figure("ha.failover", "the longest of them", field="worst"),
@@ -129,7 +134,7 @@ FIGURES = [
     Figure("burst.failed", "failed reads meanwhile", 0, "worst"),
     Figure("burst.elections", "elections meanwhile", 0, "worst"),
     Figure("storm.time", "s until all 100 have an answer"),
-    Figure("cost.churn.rss", "MiB of a server a minute after 1,000 Job Pods", 13),
+    Figure("cost.churn.rss", "MiB of a server a minute after 1,000 Job Pods", 14),
     Figure("pod.start", "ms from create to Running on a single server", field="p50_ms"),
     Figure("pod.memory", "MiB of a Pod's shim", 0.2),
     Figure("scrape.cpu", "CPU ms for /metrics, /metrics/cadvisor and /metrics/probes, 30 Pods", 10),

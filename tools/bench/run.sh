@@ -34,6 +34,7 @@ if [ -z "${CORACLE_INSIDE:-}" ]; then
     export RELEASED
   fi
   if [[ $# = 1 || $* == *" arm"* ]]; then "$TOP/tools/bench/arm_images.sh" "$BUILD_DIR" > /dev/null; fi
+  if [[ $# = 1 || $* == *" backup"* ]]; then unpack_from_debian_12 restic 'restic!'; fi
   BENCH_IDLE=$(idle_percent)
   export BENCH_IDLE
   if [ "$BENCH_IDLE" -lt 85 ] && [ "${BENCH_FORCE:-}" != 1 ]; then
@@ -300,6 +301,7 @@ for run in $(seq 1 "$RUNS"); do
   if is_wanted flash.{job,crash} && [ "$run" = 1 ]; then apart pod-flash bench/pod_flash.sh; fi  # it counts bytes, for 17 minutes
   if is_wanted leader namespaces; then apart leader bench/leader.sh; fi
   if is_wanted fleet && [ "$run" = 1 ]; then apart fleet bench/fleet.sh; fi  # it takes 25 minutes
+  if is_wanted backup; then apart backup bench/backup.sh; fi
   if is_wanted burst; then apart burst bench/burst.sh; fi
   if is_wanted ha; then apart ha bench/ha.sh; fi
   if is_wanted release; then apart release bench/release.sh; fi
