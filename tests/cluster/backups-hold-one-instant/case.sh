@@ -16,10 +16,9 @@ host 6 mount -t tmpfs usb "$usb"
 for claim in data log; do new_claim $claim 7; done
 hooks='annotations: {pre.hook.backup.velero.io/command: "[\"sh\", \"-c\", \"echo pre >> /host/mnt/hooks; . /host/mnt/pre\"]",
   pre.hook.backup.velero.io/timeout: 3s, post.hook.backup.velero.io/command: "[\"sh\", \"-c\", \"echo post >> /host/mnt/hooks\"]"}'
-probe='livenessProbe: {exec: {command: ["true"]}, periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 1}'
 data=$(claim_path data 7)
 : > "$data/pre"
-with_host_programs ledger "data log" "/usr/bin/python3 /srv/ledger.py write /mnt /media" "$hooks" "$probe"
+with_host_programs ledger "data log" "/usr/bin/python3 /srv/ledger.py write /mnt /media" "$hooks"
 eventually 30 test -e "$data/started"
 k label pvc data log coracle.io/backup=true
 hooks_end_with() { [ "$(tail -n 2 "$data/hooks" | xargs)" = "$1" ]; }
