@@ -7,8 +7,6 @@
 
 namespace coracle {
 
-namespace {
-
 std::string without_byte_order_mark(std::string_view bytes) {
   if (bytes.starts_with("\xEF\xBB\xBF")) return std::string(bytes.substr(3));
   const bool is_big_endian = bytes.starts_with("\xFE\xFF");
@@ -21,8 +19,6 @@ std::string without_byte_order_mark(std::string_view bytes) {
   }
   return text;
 }
-
-}  // namespace
 
 std::vector<std::string> text_lines(std::string_view bytes) {
   std::string text = without_byte_order_mark(bytes);

@@ -8,8 +8,11 @@
 
 namespace coracle {
 
-// The lines of a text in UTF-8 or UTF-16, without a byte order mark, surrounding white space, empty
-// lines and lines that begin with '#'. Of UTF-16, characters beyond ASCII become '?'.
+// Of a text in UTF-8 or UTF-16. Of UTF-16, characters beyond ASCII become '?'.
+std::string without_byte_order_mark(std::string_view bytes);
+
+// The lines of such a text, without surrounding white space, empty lines and lines that begin with
+// '#'.
 std::vector<std::string> text_lines(std::string_view bytes);
 
 }  // namespace coracle

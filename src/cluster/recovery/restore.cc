@@ -170,6 +170,9 @@ Result<store::Vault> load_backup_keys(Host host, const Config& config) {
 Result<> check_no_store(port::Disk& disk, const Config& config) {
   const std::string directory = config.data_dir + "/store";
   if (const auto present = disk.list(directory); present && !present->empty()) {
+    if (config.rehearsal)
+      return fail(Code::kConflict, join({"cannot restore, there is a store already in ", directory,
+                                         ": rehearse on a spare device"}));
     return fail(Code::kConflict, join({"cannot restore, there is a store already: move ", directory,
                                        " away first"}));
   }

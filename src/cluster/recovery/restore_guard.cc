@@ -125,9 +125,31 @@ void RestoreGuard::on_probed(const std::string& with_quorum) {
     // A cluster that was restored later cannot be fenced by this one, and may have to replace it.
     const bool is_later =
         answer.version > context_.membership.standing().applied + kVersionsAheadMax;
-    each.is_admitted = is_later || now - each.unready_since.value_or(now) >= kWithoutQuorumFor;
+    each.is_admitted = is_later;
     // The evidence must stay fresh for as long as it admits a connection.
     if (is_later || each.unready_since) timer_->arm(next_probe_);
+  }
+  admit_servers_without_quorum(now);
+}
+
+// One server without a quorum may only be cut off from the others.
+void RestoreGuard::admit_servers_without_quorum(Mono now) {
+  const auto lacks_quorum = [now](const Candidate& each) {
+    return now - each.unready_since.value_or(now) >= kWithoutQuorumFor;
+  };
+  const auto unknown = std::ranges::count_if(candidates_, [&](const Candidate& each) {
+    return each.is_listed && !lacks_quorum(each) && !is_member(each.server.host);
+  });
+  if (unknown <= std::ranges::count(candidates_, true, &Candidate::is_listed) / 2)
+    is_quorum_ruled_out_ = true;
+  for (Candidate& each : candidates_) {
+    if (!lacks_quorum(each)) continue;
+    each.is_admitted = each.is_admitted || is_quorum_ruled_out_;
+    if (!each.is_admitted && !std::exchange(has_asked_for_force_, true))
+      LOG(kWarn,
+          "cluster: a server from before the restore has no quorum, but the others may have one; "
+          "if they are gone, switch it off or restart this server with --force",
+          kv("server", each.server.host));
   }
 }
 

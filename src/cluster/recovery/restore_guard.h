@@ -3,8 +3,9 @@
 //
 // A former server of any release fences itself as soon as it sees the restored one's certificate on
 // the peer port. The guard therefore admits no such connection, in either direction, until that
-// host's API has shown for a while that it has no quorum. If one has a quorum, none is ever
-// admitted. The restored server then stops, unless it is in use itself (former_servers.h).
+// host's API has shown for a while that it has no quorum, and the servers that cannot be asked are
+// too few for one. If one has a quorum, none is ever admitted. The restored server then stops,
+// unless it is in use itself (former_servers.h).
 #pragma once
 
 #include <memory>
@@ -50,6 +51,7 @@ class RestoreGuard final : store::StandingListener, port::Alarm {
   void note_in_use();
   void on_alarm(port::Timer& timer) override;
   void on_probed(const std::string& with_quorum);
+  void admit_servers_without_quorum(Mono now);
   void on_former_quorum(const std::string& server);
 
   Context context_;
@@ -57,6 +59,8 @@ class RestoreGuard final : store::StandingListener, port::Alarm {
   std::vector<Candidate> candidates_;
   bool has_seen_quorum_;
   bool is_in_use_;
+  bool is_quorum_ruled_out_ = false;
+  bool has_asked_for_force_ = false;
   bool is_probing_ = false;
   const Mono started_;
   Mono next_probe_;

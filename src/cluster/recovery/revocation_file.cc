@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/text_lines.h"
 #include "cluster/recovery/revocations.h"
 
 namespace coracle::cluster {
@@ -37,6 +38,7 @@ Result<std::vector<std::string>> read_revocation_files(port::Disk& disk,
   for (const char* name : {kRevocationsFile, kFormerRevocationsFile}) {
     Result<std::string> text = disk.read_file(data_dir + name, kRevocationsBytesMax);
     if (!text && text.error().code == Code::kNotFound) continue;
+    if (text) text = without_byte_order_mark(*text);
     if (const auto parsed = text ? parse_revocations(*text) : text.error(); !parsed)
       return fail(
           Code::kCorrupt,

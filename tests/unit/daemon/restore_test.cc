@@ -110,13 +110,21 @@ TEST_F(RestoreTest, ServersThatBootOneAfterTheOtherAreNotFenced) {
   EXPECT_EQ(running_servers(), 3u);
 }
 
-TEST_F(RestoreTest, AFormerServerWithoutAQuorumIsFenced) {
+TEST_F(RestoreTest, FormerServersAreFencedOnlyIfNoQuorumCanRemain) {
   SimulatedDevice& spare = unplugged_spare();
-  cluster[1].cut_power();
+  const auto cut = [&](SimulatedDevice& a, SimulatedDevice& b, bool is_cut) {
+    cluster.world.net().cut(a.machine().number(), b.machine().number(), is_cut);
+  };
+  cut(cluster[0], cluster[1], true);
+  cut(cluster[0], cluster[2], true);
+  cut(cluster[0], spare, false);
+  cluster.world.run_for(minutes(2));
+  EXPECT_EQ(running_servers(), 3u);
   cluster[2].cut_power();
-  cut_off(spare, false);
-  cluster.world.run_for(minutes(1));
+  cut(cluster[1], spare, false);
+  cluster.world.run_for(minutes(2));
   EXPECT_TRUE(contains(cluster[0].failure(), "former member"));
+  EXPECT_TRUE(contains(cluster[1].failure(), "former member"));
   EXPECT_EQ(cluster.await_health(spare), "");
 }
 
