@@ -224,7 +224,7 @@ class Store : public api::State {
     uint64_t damaged_rows =
         0;  // reads that met a row with a wrong checksum (left out of State's lists)
     std::string unreadable_key = {};  // of an object that is damaged now; empty if none is known
-    bool rebuilt = false;        // the database was rebuilt from its rows when the store opened
+    bool rebuilt = false;      // the database was rebuilt from its rows when the store opened
     bool damaged_log = false;  // an entry could not be read back
     bool read_only = false;    // disk full or failed
     bool nearly_full() const { return database_bytes >= database_capacity / 5 * 4; }

@@ -13,8 +13,8 @@ namespace coracle::cli {
 namespace {
 
 constexpr TableColumn kKeptColumns[] = {
-    {"ID", "id"},         {"NAMESPACE", "namespace"}, {"CLAIM", "claim"},    {"NODE", "node"},
-    {"REASON", "reason"}, {"SIZE", "size"},           {"EXPIRES", "expires"}};
+    {"ID", "id"},         {"NAMESPACE", "namespace"}, {"CLAIM", "claim"}, {"NODE", "node"},
+    {"REASON", "reason"}, {"SINCE", "keptAt"},        {"SIZE", "size"},   {"EXPIRES", "expires"}};
 
 // The lists of all nodes. Nodes that cannot be asked are named in a warning.
 struct KeptList {
@@ -84,7 +84,9 @@ Result<json::Node> find_newest(json::Node items, const Claim& claim) {
       return refused({"there are several copies; name one by its ID in `coracle volume kept`"});
     if (!found || order(item) > order(found)) found = item;
   }
-  if (!found) return refused({"no node keeps data of this claim; see `coracle volume kept`"});
+  if (!found)
+    return refused({"no node keeps data of claim ", claim.ns(), "/", claim.name(),
+                    "; see `coracle volume kept`"});
   return found;
 }
 
@@ -96,8 +98,14 @@ Result<> create_claim_like(Claim& claim, json::Node kept) {
   spec.set("storageClassName", kept["class"].string());
   spec.array("accessModes").append(kept["accessMode"].string());
   spec.object("resources").object("requests").set("storage", kept["capacity"].string());
-  TRY(claim.create(spec));
+  if (Result<> created = claim.create(spec); !created)
+    return contains(created.error().message, "namespaces \"")
+               ? refused({"create the namespace ", claim.ns(), " first"})
+               : created;
   print(join({"created claim ", claim.name(), "\n"}));
+  print_error(
+      "It has no labels or annotations. If it is to be backed up, label it with "
+      "coracle.io/backup=true.\n");
   return {};
 }
 

@@ -12,7 +12,7 @@ class Loader::LoadJob final : public port::Job {
   LoadJob(Loader& loader, LoadRequest request, SpaceReserve reserve, std::string import_mark)
       : images_(loader.images_),
         paths_(loader.images_.paths()),
-        space_(loader.disk_, paths_.root, reserve),
+        space_(loader.disk_, paths_.root, std::move(reserve)),
         context_{loader.disk_, loader.job_queue_->context(), paths_, space_},
         request_(std::move(request)),
         import_mark_(std::move(import_mark)) {}
@@ -77,7 +77,8 @@ void Loader::load(LoadRequest request,
                   SpaceReserve reserve,
                   ImageTask& task,
                   std::string import_mark) {
-  auto job = std::make_unique<LoadJob>(*this, std::move(request), reserve, std::move(import_mark));
+  auto job = std::make_unique<LoadJob>(*this, std::move(request), std::move(reserve),
+                                       std::move(import_mark));
   job->tasks.push_back(task);
   images_.begin_load();
   // A sweep may be running, and must not take a layer that the load finds.

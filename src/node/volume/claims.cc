@@ -146,11 +146,11 @@ Result<> prepare_local(const VolumeContext& context,
                 join({missing, "They were moved to node ", holder,
                       ", which a restored cluster state does not show. The claim returns to them "
                       "when that node is ready; see `coracle volume kept`"}));
-  return fail(Code::kNotFound,
-              join({missing,
-                    "Look for a copy with `coracle volume kept`, or import an archive. Only if "
-                    "there is none, run `mkdir -p -m 777 ",
-                    path, "` there to start without the data"}));
+  return fail(Code::kNotFound, join({missing,
+                                     "Look for a copy with `coracle volume kept`, or use `coracle "
+                                     "backup restore` or `coracle volume import`. Only if "
+                                     "there is none, run `mkdir -p -m 777 ",
+                                     path, "` there to start without the data"}));
 }
 
 bool is_claim(json::Node volume) {

@@ -36,6 +36,17 @@ bool KeptHome::has_data(const KeptRecord& record) const {
          is_plain_directory(*tree, record.path());
 }
 
+bool is_private_entry(port::Tree& home, std::string_view path) {
+  const auto is_own = [](std::string_view name) {
+    return name == "transfer" || name.starts_with("copy-") || name.starts_with("kept-");
+  };
+  const std::vector<std::string_view> names = split(path, '/');
+  if (names[0] != kPrivateDirectory) return false;
+  if (names.size() > 1) return is_own(names[1]);
+  const Result<port::Tree::Page> page = home.list_after(std::string(path), {}, 64 * 1024);
+  return page && std::ranges::all_of(page->names, is_own);
+}
+
 bool is_kept_id(std::string_view text) {
   return !text.empty() && from_hex(text);
 }

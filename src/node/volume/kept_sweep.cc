@@ -15,6 +15,7 @@ namespace {
 constexpr Duration kClockSavePeriod = minutes(60);
 constexpr Duration kOtherDiskPoll = minutes(1);  // The evictor watches only the data disk.
 constexpr Duration kAbsentDiskPatience = kKeptFor * 30;
+constexpr uint64_t kNegligibleBytesMax = 1024 * 1024;
 constexpr size_t kReportedStraysMax = 64;
 
 std::vector<std::string> or_none(Result<std::vector<std::string>> names) {
@@ -39,7 +40,8 @@ class Sweep {
   void advance_clock(Mono now, Duration latest_record);
   Result<> sweep_record(KeptRecord& record);
   bool lacks_directory(const KeptRecord& record);
-  bool is_short_of_space(const std::string& path) const;
+  bool can_relieve(const KeptRecord& record, const std::string& path) const;
+  bool must_give_way(const KeptRecord& record, const std::string& path, bool is_on_data_disk) const;
   void look_again(Duration after);
 
   const KeptStore& store_;
@@ -183,7 +185,16 @@ Result<> Sweep::sweep_record(KeptRecord& record) {
     TRY(disk_.sync_directory(home->path));
     return store_.remove(record, *home);
   }
-  if (has_data && is_short_of_space(home->path)) {
+  const bool is_on_data_disk =
+      has_data && !is_remote &&
+      TRY(home->tree->stat("")).file_system == TRY(disk_.stat(store_.file(""))).file_system;
+  const bool is_measured_now = has_data && !record.bytes;
+  if (is_measured_now) {
+    DirectorySize size;
+    add_size(*home->tree, record.path(), size);
+    record.bytes = size.bytes;
+  }
+  if (has_data && must_give_way(record, home->path, is_on_data_disk)) {
     TRY(store_.remove(record, *home));
     LOG(kWarn, "node: deleted kept data to free disk space", kv("id", record.id),
         kv("claim", join({record.owner.ns, "/", record.owner.claim})));
@@ -196,19 +207,12 @@ Result<> Sweep::sweep_record(KeptRecord& record) {
                                                                       : kAbsentDiskPatience))
     return disk_.remove(store_.file(record.id));
   if (has_data && !is_remote) {
-    const bool is_on_data_disk =
-        TRY(home->tree->stat("")).file_system == TRY(disk_.stat(store_.file(""))).file_system;
-    outcome_.has_spare = outcome_.has_spare || is_on_data_disk;
+    outcome_.has_spare = outcome_.has_spare || (is_on_data_disk && can_relieve(record, home->path));
     if (!is_on_data_disk) look_again(kOtherDiskPoll);
     if (age < kKeptFor) look_again(kKeptFor - age);
   }
-  if (!is_new && (record.bytes || !has_data)) return home ? Result<>() : home.error();
+  if (!is_new && !is_measured_now) return home ? Result<>() : home.error();
   if (is_new) record.since = clock_.reading;
-  if (has_data) {
-    DirectorySize size;
-    add_size(*home->tree, record.path(), size);
-    record.bytes = size.bytes;
-  }
   return store_.write(record);
 }
 
@@ -221,12 +225,22 @@ bool Sweep::lacks_directory(const KeptRecord& record) {
          host_.facts_of(volume).place == VolumePlace::kHere;
 }
 
-bool Sweep::is_short_of_space(const std::string& path) const {
+bool Sweep::can_relieve(const KeptRecord& record, const std::string& path) const {
   const Result<port::Space> space = disk_.space(path);
-  Supplies supplies{};
+  return space && record.bytes.value_or(0) >= std::min(space->total / 1000, kNegligibleBytesMax);
+}
+
+// No Pod is evicted for another disk, so that one may get much fuller first.
+bool Sweep::must_give_way(const KeptRecord& record,
+                          const std::string& path,
+                          bool is_on_data_disk) const {
+  const Result<port::Space> space = disk_.space(path);
   if (!space) return false;
-  supplies[static_cast<size_t>(Signal::kStorage)] = {space->total, space->available};
-  supplies[static_cast<size_t>(Signal::kInodes)] = {space->inodes, space->inodes_free};
+  const uint64_t factor = is_on_data_disk ? 1 : 10;
+  Supplies supplies{};
+  if (can_relieve(record, path))
+    supplies[static_cast<size_t>(Signal::kStorage)] = {space->total, space->available * factor};
+  supplies[static_cast<size_t>(Signal::kInodes)] = {space->inodes, space->inodes_free * factor};
   return !shortages(task_.eviction, supplies).empty();
 }
 

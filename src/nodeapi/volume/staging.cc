@@ -141,6 +141,11 @@ Result<> Staging::unwrap(const std::string& folder) {
 }
 
 Result<> Staging::seal(const std::string& source) {
+  if (method_ == InstallMethod::kInPlace &&
+      TRY(open_home())->stat(join({copy_, "/", node::kPrivateDirectory})))
+    return fail(Code::kBadRequest, join({"the archive has the entry ", node::kPrivateDirectory,
+                                         ", which is reserved at the top of a mounted volume; "
+                                         "import it into a local-path claim"}));
   TRY(disk_.sync_file_system(home_));
   return write_small_file(*TRY(open_home()), copy_ + ".sealed", source);
 }
