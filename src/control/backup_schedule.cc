@@ -60,7 +60,9 @@ BackupSchedule BackupSchedule::after_revocations(const Config& config,
 
 // More than one, because firmware that falls back and is installed again causes another.
 BackupSchedule BackupSchedule::before_upgrades(const Config& config, const std::string& node_name) {
-  return {config, node_name + "_upgrade-", 3};
+  BackupSchedule series(config, node_name + "_upgrade-", 3);
+  series.leaves_reserve_ = false;  // It cannot be made up for later.
+  return series;
 }
 
 BackupSchedule::BackupSchedule(const Config& config, std::string prefix, size_t retention)
@@ -120,7 +122,8 @@ Result<std::string> BackupSchedule::prepare(port::Disk& disk, Wall now, uint64_t
   for (const Entry& abandoned : partial)
     TRY(disk.remove(abandoned.path));
   const port::Space space = TRY(disk.space(directory_));
-  const uint64_t needed = bytes + std::min(space.total / 10, kFreeBytesMax);
+  const uint64_t needed =
+      bytes + (leaves_reserve_ ? std::min(space.total / 10, kFreeBytesMax) : bytes);
   if (space.available < needed) {
     return fail(Code::kUnavailable,
                 join({directory_, " has ", std::to_string(space.available >> 20),

@@ -69,6 +69,7 @@ class BackupSchedule {
   std::string prefix_;
   Duration interval_;
   bool is_default_ = false;
+  bool leaves_reserve_ = true;  // of free space
   size_t retention_ = 0;
 };
 
