@@ -276,7 +276,10 @@ port::FileStat file_stat(const struct stat& from) {
   to.links = static_cast<uint32_t>(from.st_nlink);
   to.device_major = major(from.st_rdev);
   to.device_minor = minor(from.st_rdev);
-  to.modified = {static_cast<int64_t>(from.st_mtim.tv_sec) * 1'000'000'000 + from.st_mtim.tv_nsec};
+  constexpr int64_t kSecondsMax = INT64_MAX / 1'000'000'000 - 1;  // ext4 has later times than Wall.
+  to.modified = {std::clamp<int64_t>(from.st_mtim.tv_sec, -kSecondsMax, kSecondsMax) *
+                     1'000'000'000 +
+                 from.st_mtim.tv_nsec};
   to.changed = {static_cast<int64_t>(from.st_ctim.tv_sec) * 1'000'000'000 + from.st_ctim.tv_nsec};
   return to;
 }

@@ -41,6 +41,7 @@ struct FreezerFiles {
     const Fd file(::open(state.c_str(), O_RDONLY | O_CLOEXEC));
     if (!file.valid()) return errno == ENOENT;
     const ssize_t size = ::read(file.get(), text, sizeof text);
+    if (size < 0) return errno == ENODEV;
     return size > 0 &&
            contains({text, static_cast<size_t>(size)}, is_unified ? "frozen 1" : "FROZEN");
   }
@@ -77,8 +78,11 @@ void close_all_but_input() {
   ::dup2(socket, 0);
   close_all_but_input();
   int error = 0;
-  for (const FreezerFiles& group : groups)
-    error = std::max(error, group.set_frozen(true));
+  for (const FreezerFiles& group : groups) {
+    const int failure = group.set_frozen(true);
+    if (failure != ENOENT && failure != ENODEV)
+      error = std::max(error, failure);  // Its Pod has ended.
+  }
   ::send(0, &error, sizeof error, MSG_NOSIGNAL);
   pollfd parent{0, POLLIN, 0};
   while (monotonic_time() < deadline) {

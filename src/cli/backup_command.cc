@@ -72,6 +72,11 @@ Result<int> run_backup(const Arguments& arguments) {
   if (words[0] == "list") return list_backups(arguments);
   if (words[0] == "restore") return restore_claim(arguments);
   if (words[0] == "now" || words[0] == "delete") return request_backup(arguments);
+  if (has_word("ls status show get create rm prune check help", ' ', words[0]))
+    return fail(
+        Code::kBadRequest,
+        join({"unknown subcommand \"", words[0],
+              "\"; see `coracle help backup`. For a file of that name, write ./", words[0]}));
   const bool verifies = words[0] == "verify";
   port_linux::RealDisk disk;
   if (verifies && (names_backup_of_cluster(words[1]) || is_backup_location(disk, words[1])))

@@ -36,7 +36,7 @@ constexpr Form kBackupForms[] = {
      "read a whole backup, and check that it is intact; the ID latest means the newest ones, and "
      "-o needs a FILE",
      kHasJson},
-    {"restore", "CLAIM [ID|PLACE]", "replace the files of a claim with those of a backup"},
+    {"restore", "CLAIM [PLACE] [ID]", "replace the files of a claim with those of a backup"},
     {"delete", "ID", "delete one backup from the repository"},
 };
 constexpr Form kCheckForms[] = {
@@ -218,7 +218,8 @@ bool takes_operands(const Form& form, size_t count) {
   if (form.operands.empty()) return count == 0;
   if (!form.operands.starts_with('[')) {
     const size_t most = split(form.operands, ' ').size();
-    return count == most || (count + 1 == most && form.operands.ends_with(']'));
+    return count <= most &&
+           count + static_cast<size_t>(std::ranges::count(form.operands, '[')) >= most;
   }
   return count <= 1 || form.operands.find("...") != std::string_view::npos;
 }

@@ -41,7 +41,7 @@ constexpr RemoteCommand kRemoteCommands[] = {
     {"backup", "now", "namespace", 0, 1},
     {"backup", "list", "namespace output", Trait::kReadOnly, 1},
     {"backup", "verify", "", Trait::kReadOnly, 1},
-    {"backup", "restore", "namespace to force disable-eviction", 0, 2},
+    {"backup", "restore", "namespace to force disable-eviction", 0, 3},
     {"backup", "delete", "force", 0, 1},
     {"image", "ls", "output", kInspects},
     {"image", "pull", "", Trait::kPerDevice, 1},
@@ -93,7 +93,12 @@ Result<std::vector<std::string>> command_arguments(const RemoteCommand& command,
     const bool names_device_file = command.verb == "backup" &&
                                    argument.find('/') != std::string::npos &&
                                    !argument.starts_with("s3://");
-    if (!is_allowed || names_device_file || argument.find('\0') != std::string::npos)
+    if (names_device_file)
+      return fail(
+          Code::kBadRequest,
+          join({"the command ", command.name(), " does not take \"", argument,
+                "\": give a claim's namespace with -n, and use a directory only on a server"}));
+    if (!is_allowed || argument.find('\0') != std::string::npos)
       return fail(Code::kBadRequest,
                   join({"the command ", command.name(), " does not take \"", argument, "\""}));
     arguments.push_back(argument);

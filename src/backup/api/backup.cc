@@ -18,18 +18,20 @@ uint64_t weight_of(const Backup& backup) {
   return backup.bytes + backup.entries * kEntryBytes;
 }
 
-// Which backups are more than twice as large as all later ones, or the last with any data. The
-// state may well shrink.
+// Which backups are more than twice as large as all later ones, the last with any data, or the last
+// from a disk that is no longer mounted. The state may well shrink.
 std::vector<bool> find_shrinking(std::span<const Backup> backups) {
   std::vector<bool> is_larger(backups.size());
-  uint64_t largest = 0;
+  std::array<uint64_t, 2> largest =
+      {};  // of all later backups, and of those from a disk of its own
   bool are_later_empty = true;
   for (size_t i = backups.size(); i-- > 0 && backups[i].series != kStateSeries;) {
     const Backup& backup = backups[i];
     const bool is_last_with_data = are_later_empty && backup.is_in_repository() && backup.bytes > 0;
     is_larger[i] = i + 1 < backups.size() && !backup.may_shrink &&
-                   (weight_of(backup) > 2 * largest || is_last_with_data);
-    largest = std::max(largest, weight_of(backup));
+                   (weight_of(backup) > 2 * largest[backup.has_own_disk] || is_last_with_data);
+    for (size_t kind = 0; kind <= backup.has_own_disk; ++kind)
+      largest[kind] = std::max(largest[kind], weight_of(backup));
     are_later_empty = are_later_empty && backup.bytes == 0;
   }
   return is_larger;
@@ -57,6 +59,11 @@ std::string claim_series(std::string_view ns, std::string_view claim) {
   return join({kClaimsFolder, ns, "/", claim});
 }
 
+bool is_series(std::string_view path) {
+  return path == kStateSeries ||
+         (path.starts_with(kClaimsFolder) && std::ranges::count(path, '/') == 2);
+}
+
 std::string series_title(std::string_view series) {
   if (!series.starts_with(kClaimsFolder)) return "the cluster state";
   return join({"claim ", series.substr(kClaimsFolder.size())});
@@ -72,6 +79,11 @@ const Backup* last_before_shrinking(std::span<const Backup> backups) {
     if (is_larger[i]) return &backups[i];
   }
   return nullptr;
+}
+
+std::string_view shrinking_cause(const Backup& later, const Backup& earlier) {
+  return earlier.has_own_disk && !later.has_own_disk ? "is not from the mounted disk of"
+                                                     : "is much smaller than";
 }
 
 std::vector<Backup> expired_backups(std::span<const Backup> backups, const Retention& retention) {
@@ -100,7 +112,8 @@ Result<Backup> default_backup(std::span<const Backup> backups) {
   const Backup& newest = backups.back();
   if (newest.series == kStateSeries) return newest;
   const Backup* doubt = last_before_shrinking(backups);
-  std::string_view cause = "is much smaller than an earlier one";
+  std::string cause =
+      doubt != nullptr ? join({shrinking_cause(newest, *doubt), " an earlier one"}) : "";
   for (size_t i = backups.size(); doubt == nullptr && i-- > 0;) {
     if (backups[i].owner == newest.owner) continue;
     doubt = &backups[i];

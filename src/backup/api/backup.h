@@ -17,6 +17,7 @@ namespace coracle::backup {
 // A series is the backups of the cluster state or of one claim. Its name is their path in restic.
 inline constexpr std::string_view kStateSeries = "state";
 std::string claim_series(std::string_view ns, std::string_view claim);
+bool is_series(std::string_view path);
 std::string series_title(std::string_view series);  // "the cluster state", "claim default/data"
 
 // The files of a backup of the state.
@@ -43,7 +44,8 @@ struct Backup {
   uint64_t entries = 0;
   Id snapshot = {};
   Id tree = {};
-  bool may_shrink = false;  // The operator has accepted that later ones are much smaller.
+  bool has_own_disk = false;  // The claim was on a mounted disk of its own.
+  bool may_shrink = false;    // The operator has accepted that later ones are much smaller.
 
   bool is_in_repository() const { return generation > 0; }
 };
@@ -76,8 +78,10 @@ std::vector<Backup> newest_of_each_owner(std::span<const Backup> backups, IsWant
 
 // In the following, `backups` is one series from the oldest to the newest.
 
-// The newest backup that is more than twice as large as every later one, or null.
+// The newest backup after which the claim seems to have lost its data, or null.
 const Backup* last_before_shrinking(std::span<const Backup> backups);
+std::string_view shrinking_cause(const Backup& later,
+                                 const Backup& earlier);  // It stands between them.
 
 // Of one owner's backups. Also kept are each one that is more than twice as large as all later
 // ones, and the newest of each key, because the operator's copy of secrets.key may be older than a

@@ -123,11 +123,31 @@ class SnapshotArchive final : public TarStream {
 
 }  // namespace
 
+BackupReader::~BackupReader() {
+  if (!reader_file_.empty()) static_cast<void>(catalog_.context().store.remove(reader_file_));
+}
+
+void BackupReader::hold_retention() {
+  Id name;
+  catalog_.context().job.random().fill(name.bytes.data(), name.bytes.size());
+  const Catalog::Generation& generation =
+      backup_.is_in_repository() ? catalog_.generation_of(backup_) : catalog_.current();
+  const std::string path = generation.repository.path_of(kReaderFolder, name);
+  if (generation.exists && catalog_.context().store.put_small(path, backup_.id + "\n"))
+    reader_file_ = path;
+}
+
 Result<> BackupReader::load_index() {
   if (blobs_) return {};
-  Repository& repository = catalog_.generation_of(backup_).repository;
-  TRY(index_.emplace(repository).load());
-  blobs_.emplace(repository, *index_);
+  Catalog::Generation& generation = catalog_.generation_of(backup_);
+  if (!generation.index) {
+    if (Result<> loaded = generation.index.emplace(generation.repository).load(); !loaded) {
+      generation.index.reset();
+      return loaded;
+    }
+  }
+  index_ = &*generation.index;
+  blobs_.emplace(generation.repository, *index_);
   return {};
 }
 

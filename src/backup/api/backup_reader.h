@@ -10,6 +10,12 @@ namespace coracle::backup {
 class BackupReader {
  public:
   BackupReader(Catalog& catalog, Backup backup) : catalog_(catalog), backup_(std::move(backup)) {}
+  ~BackupReader();
+  BackupReader(const BackupReader&) = delete;
+  BackupReader& operator=(const BackupReader&) = delete;
+
+  // Puts off retention until this is destroyed, if the repository can be written.
+  void hold_retention();
 
   // A tar archive of a claim, or the backup file of the state. It must not outlive this.
   Result<std::unique_ptr<node::ByteSource>> open();
@@ -25,7 +31,8 @@ class BackupReader {
 
   Catalog& catalog_;
   const Backup backup_;
-  std::optional<Index> index_;
+  Index* index_ = nullptr;
+  std::string reader_file_;
   std::optional<BlobReader> blobs_;
 };
 

@@ -30,23 +30,28 @@ Backup Catalog::take(Generation& generation, const Id& id, const Snapshot& snaps
                                       .bytes = snapshot.bytes,
                                       .entries = snapshot.entries,
                                       .snapshot = id,
-                                      .tree = snapshot.tree});
+                                      .tree = snapshot.tree,
+                                      .has_own_disk = snapshot.own_disk != 0});
 }
 
-Result<> Catalog::load_generation(Generation& generation) {
+Result<> Catalog::load_generation(Generation& generation, std::span<const Id> known) {
   generation.exists = TRY(generation.repository.open());
-  generation.snapshots = TRY(generation.repository.list(kSnapshotFolder));
+  generation.snapshots = generation.exists && !known.empty()
+                             ? std::vector(known.begin(), known.end())
+                             : TRY(generation.repository.list(kSnapshotFolder));
   for (const Id& id : generation.snapshots) {
     const Result<Snapshot> snapshot = read_snapshot(generation.repository, id);
-    if (snapshot && snapshot->number > 0) take(generation, id, *snapshot);
+    if (snapshot && is_series(snapshot->path)) take(generation, id, *snapshot);
     if (snapshot || snapshot.error().code == Code::kNotFound) continue;
     if (snapshot.error().code != Code::kCorrupt) return snapshot.error();
-    damage_ = snapshot.error().message + "; delete that file";
+    damage_ =
+        snapshot.error().message + "; delete that file unless `coracle backup now` repairs it";
+    generation.damaged_snapshots.push_back(id);
   }
   return {};
 }
 
-Result<> Catalog::load(std::span<const std::string> skipped) {
+Result<> Catalog::load(std::span<const std::string> skipped, std::span<const Id> known) {
   folders_ = TRY(context_.store.list_names({}, kRepositoryPrefix));
   const std::string keys = vault_.export_keys();
   const std::vector<uint32_t> key_ids = vault_.key_ids();
@@ -60,7 +65,7 @@ Result<> Catalog::load(std::span<const std::string> skipped) {
     Generation& generation = generations_.emplace_back(context_, key);
     generation.number = i + 1;
     generation.key = key_ids[key_ids.size() - 1 - i];
-    TRY(load_generation(generation));
+    TRY(load_generation(generation, i + 1 == key_ids.size() ? known : std::span<const Id>()));
   }
   sort_backups();
   return {};
@@ -99,7 +104,7 @@ Result<> Catalog::load_parts(std::string_view series) {
       continue;
     }
     PartsReader reader(context_.store);
-    const Result<> opened = reader.open(backup.path, vault_);
+    Result<> opened = reader.open(backup.path, vault_);
     if (!opened && opened.error().code != Code::kCorrupt) return opened;
     backup.bytes = reader.size();
     backups_.push_back(std::move(backup));
@@ -118,11 +123,23 @@ Result<> Catalog::load_all_parts() {
   return {};
 }
 
+// Encrypted parts are usually the oldest. But a site may have gone back to the release that writes
+// them, and only the times order the two formats.
 void Catalog::sort_backups() {
   sort(backups_, [](const Backup& a, const Backup& b) {
     return std::tie(a.series, a.generation, a.number, a.time) <
            std::tie(b.series, b.generation, b.number, b.time);
   });
+  for (size_t start = backups_.size(); start-- > 0;) {
+    for (size_t i = start; i + 1 < backups_.size(); ++i) {
+      Backup& parts = backups_[i];
+      Backup& next = backups_[i + 1];
+      if (parts.is_in_repository() || !next.is_in_repository() || next.series != parts.series ||
+          next.time >= parts.time)
+        break;
+      std::swap(parts, next);
+    }
+  }
 }
 
 Catalog::Generation& Catalog::generation_of(const Backup& backup) {
@@ -130,9 +147,10 @@ Catalog::Generation& Catalog::generation_of(const Backup& backup) {
 }
 
 std::span<const Backup> Catalog::series(std::string_view name) const {
-  const auto range = std::ranges::equal_range(
-      backups_, name, {}, [](const Backup& each) { return std::string_view(each.series); });
-  return {range.begin(), range.end()};
+  const auto first = std::ranges::partition_point(
+      backups_, [&](const Backup& each) { return each.series < name; });
+  return {first, std::find_if(first, backups_.end(),
+                              [&](const Backup& each) { return each.series != name; })};
 }
 
 Result<Backup> Catalog::find(std::string_view id_or_path) const {
@@ -202,6 +220,15 @@ Result<> Catalog::remove(const Backup& backup) {
   }
   std::erase_if(backups_, [path = backup.path](const Backup& each) { return each.path == path; });
   return {};
+}
+
+void Catalog::mark_damaged_files() {
+  Generation& generation = current();
+  std::vector<Id> files = generation.damaged_snapshots;
+  if (generation.index && !generation.index->damage().empty())
+    std::ranges::copy(generation.index->damaged_files(), std::back_inserter(files));
+  for (const Id& id : files)
+    static_cast<void>(generation.repository.mark_damaged(id));
 }
 
 Result<> Catalog::mark_superseded(Generation& generation) {

@@ -6,6 +6,7 @@
 #include <list>
 
 #include "backup/api/backup.h"
+#include "backup/repository/index.h"
 #include "backup/repository/snapshot.h"
 #include "store/disk/vault.h"
 
@@ -24,6 +25,8 @@ class Catalog {
     bool exists = false;
     std::vector<Id> snapshots;  // sorted; also restic's own, and the damaged ones
     uint64_t last_number = 0;
+    std::vector<Id> damaged_snapshots;
+    std::optional<Index> index;  // for readers; the first one loads it
   };
 
   // The vault must have a key, and outlive this.
@@ -31,8 +34,10 @@ class Catalog {
       : context_(context),
         vault_(vault) {}
 
-  // `skipped` names repositories of former keys that are of no interest.
-  Result<> load(std::span<const std::string> skipped = {});
+  // `skipped` names repositories of former keys that are of no interest. `known` are the snapshots
+  // of the
+  // current one, unless they are to be listed.
+  Result<> load(std::span<const std::string> skipped = {}, std::span<const Id> known = {});
   // The sizes of encrypted parts cost a request each, so they are listed on demand.
   Result<> load_parts(std::string_view series);
   Result<> load_all_parts();
@@ -53,6 +58,8 @@ class Catalog {
 
   Result<Backup> add(const Snapshot& snapshot);  // to the current repository
   Result<> remove(const Backup& backup);
+  // Marks the damaged snapshots and index files that were met, so that the writer repairs them.
+  void mark_damaged_files();
   // Notes in a former repository that a newer key has taken over.
   Result<> mark_superseded(Generation& generation);
 
@@ -60,7 +67,7 @@ class Catalog {
   const store::Vault& vault() const { return vault_; }
 
  private:
-  Result<> load_generation(Generation& generation);
+  Result<> load_generation(Generation& generation, std::span<const Id> known);
   Backup take(Generation& generation, const Id& id, const Snapshot& snapshot);
   void sort_backups();
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/api/claim_settings.h"
 
+#include "api/pod/volume_transfer.h"
 #include "base/bytes.h"
 #include "cluster/join/bootstrap_token.h"
 
@@ -9,6 +10,14 @@ namespace coracle::backup {
 std::optional<Wall> Schedule::next(Wall last) const {
   if (cron) return cron->next(last);
   return interval > Duration() ? std::optional(last + interval) : std::nullopt;
+}
+
+std::string named_directory(const api::Object& volume) {
+  json::Tree tree;
+  const json::Node root = volume.parse(tree);
+  const json::Node spec = root["spec"];
+  return std::string(
+      api::is_movable(root) ? "" : spec[spec["local"] ? "local" : "hostPath"]["path"].string());
 }
 
 Result<Schedule> claim_schedule(json::Node claim, Duration default_interval) {
@@ -29,7 +38,7 @@ Result<std::optional<Duration>> claim_freeze_limit(json::Node claim) {
   const std::string_view text =
       trim(claim["metadata"]["annotations"][kFreezeLimitAnnotation].string());
   if (text.empty()) return std::optional<Duration>();
-  const Result<std::optional<Duration>> limit = cluster::parse_ttl(text);
+  Result<std::optional<Duration>> limit = cluster::parse_ttl(text);
   if (limit && limit->value_or(minutes(61)) <= kFreezeLimitMax) return limit;
   return fail(Code::kBadRequest, join({kFreezeLimitAnnotation, ": invalid duration \"",
                                        text.substr(0, 100), "\": use 1s to 1h"}));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What the annotations of a claim say about its backups.
+// What the annotations of a claim, and its volume, say about its backups.
 #pragma once
 
 #include "api/cron.h"
@@ -22,6 +22,9 @@ struct Schedule {
   // When the backup after one at `last` is due; nothing if never.
   std::optional<Wall> next(Wall last) const;
 };
+
+// The path of a `local` or hostPath volume that an administrator has made, or else empty.
+std::string named_directory(const api::Object& volume);
 
 // Errors name the annotation.
 Result<Schedule> claim_schedule(json::Node claim, Duration default_interval);

@@ -121,7 +121,7 @@ Result<std::unique_ptr<ObjectStore>> open_store(const Target& target, const Stor
     TRY(check_disk_is_mounted(context.disk, target.directory, context.data_directory));
   std::unique_ptr<port::Tree> opened = TRY(std::move(tree));
   return std::unique_ptr<ObjectStore>(std::make_unique<DirectoryStore>(
-      std::move(opened), target.directory, context.job, context.now, rate));
+      context.disk, std::move(opened), target.directory, context.job, context.now, rate));
 }
 
 std::string cache_directory(const std::string& data_directory) {

@@ -85,17 +85,24 @@ void BackupController::on_alarm(port::Timer&) {
   }
 }
 
+Result<> BackupController::check_holder() const {
+  const std::vector<store::Member>& members = context_.store.membership().members();
+  if (settings_.directory.empty() || !settings_.secret.empty() || settings_.server == node_name_ ||
+      std::ranges::count(members, settings_.server, &store::Member::name) > 0)
+    return {};
+  return fail(Code::kConflict, join({"backup-repository names ", settings_.server,
+                                     ", which is not a server of this cluster; start the server "
+                                     "that has the disk with `backup-repository: ",
+                                     settings_.directory, "`"}));
+}
+
 std::string BackupController::problem_of_settings() const {
   if (context_.store.leading_term() == 0 || context_.config.rehearsal) return {};
   if (!invalid_settings_.empty()) return invalid_settings_;
   if (!settings_.secret.empty() && !settings_.directory.empty())
     return "backup-repository is ignored while the cluster has a bucket; set `etcd-s3: false` or "
            "`backup-repository: none`";
-  const std::vector<store::Member>& members = context_.store.membership().members();
-  if (!settings_.directory.empty() && settings_.server != node_name_ &&
-      std::ranges::count(members, settings_.server, &store::Member::name) == 0)
-    return join(
-        {"backup-repository names ", settings_.server, ", which is not a server of this cluster"});
+  if (const Result<> held = check_holder(); !held) return held.error().message;
   if (settings_.is_on()) return {};
   const std::vector<ScheduledClaim> claims = labelled_claims(context_.store, {});
   if (claims.empty()) return {};
@@ -113,6 +120,8 @@ void BackupController::on_writer_status() {
 }
 
 std::string BackupController::status_line() const {
+  if (context_.config.rehearsal)
+    return "rehearsal: this server reaches no other device, and writes to no repository\n";
   if (!settings_.is_on()) return {};
   const bool is_bucket = !settings_.secret.empty();
   const std::string elsewhere =
@@ -123,7 +132,10 @@ std::string BackupController::status_line() const {
 
 Result<std::string> BackupController::describe_target() const {
   if (context_.config.rehearsal)
-    return fail(Code::kConflict, "a rehearsal does not touch the cluster's backups");
+    return fail(Code::kConflict,
+                "a rehearsal does not use the cluster's settings for backups; to read them, give "
+                "their place: s3://BUCKET/FOLDER or a directory");
+  TRY(check_holder());
   Target target = TRY(read_target(context_.store, settings_, 0));
   target.server = writer_name();
   target.is_written_here = target.server == node_name_;

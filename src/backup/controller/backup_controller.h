@@ -52,6 +52,7 @@ class BackupController final : api::Feed,
   void review_after(Duration delay);
   void read_settings();
   std::string writer_name() const;  // empty without a leader
+  Result<> check_holder() const;    // of a directory
   std::string problem_of_settings() const;
   Result<std::string> describe_target() const;
   Result<> add_request(uint64_t token, const std::vector<std::string>& words);

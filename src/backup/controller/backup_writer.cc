@@ -127,6 +127,7 @@ void BackupWriter::on_backups_listed(std::span<const Backup> newest,
     if (backup.series == kStateSeries && backup.cluster == cluster)
       newest_state_ = describe(backup);
   }
+  unlabelled_ = unlabelled_successors(parts_.server.store, newest);
   timetable_.set_backups(newest, cluster, store_time, now());
 }
 
@@ -151,7 +152,8 @@ std::optional<Task> BackupWriter::next_task(bool is_urgent) {
     std::string series = requests.first_wanted_claim();
     if (series.empty()) series = timetable_.first_due_claim(now());
     if (series.empty()) return std::nullopt;
-    Result<Task> task = claim_task(parts_.server.store, series, parts_.node_name);
+    Result<Task> task = claim_task(parts_.server.store, series, parts_.node_name,
+                                   settings_.secret.empty() ? settings_.directory : "");
     note_start(series);
     if (!task) {
       on_task_done({series, std::move(task).error()});
@@ -181,6 +183,7 @@ void BackupWriter::on_task_done(const TaskResult& result) {
         kv("new_bytes", result.uploaded_bytes));
   if (result.backup && result.series == kStateSeries) newest_state_ = describe(*result.backup);
   if (!result.backup) record_event(result.series, "BackupFailed", result.backup.error().message);
+  if (result.backup) std::erase(unlabelled_, result.series);
   timetable_.note_result(result, now());
   parts_.requests.note_result(result);
   publish();
@@ -194,6 +197,10 @@ void BackupWriter::take_report(const HousekeepingReport& report) {
     warning += join({warning.empty() ? "" : "; ", text});
     record_event(series, "BackupShrank", text);
   }
+  if (!unlabelled_.empty())
+    warning += join({warning.empty() ? "" : "; ", series_title(unlabelled_.front()),
+                     " was created again, and is no longer backed up; label it with ",
+                     api::kBackupLabel, "=true, or with false"});
   if (!warning.empty() && warning != warning_)
     LOG(kWarn, "backup: check the backups", kv("warning", warning));
   warning_ = std::move(warning);

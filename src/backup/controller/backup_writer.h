@@ -69,7 +69,8 @@ class BackupWriter final : RoundJob::Owner, port::Alarm {
   std::string round_problem_;
   std::string logged_problem_;
   std::string warning_;
-  std::string place_;  // the URL of the repository
+  std::vector<std::string> unlabelled_;  // series, as of the start of the last round
+  std::string place_;                    // the URL of the repository
   std::string newest_state_;
   bool may_not_delete_ = false;
   std::unique_ptr<api::EventRecorder> events_;  // made for the first Event

@@ -64,6 +64,7 @@ class ClaimBackup {
  private:
   struct Claim {
     Id last_tree;
+    bool has_own_disk = false;
     std::optional<SnapshotWriter::Totals> last_totals;
     Id tree;
     uint64_t uploaded_bytes = 0;
@@ -95,11 +96,13 @@ Result<> ClaimBackup::scan() {
   for (const TaskClaim& claim : task_.claims)
     nodeapi::put_text(arguments, claim.volume);
   const std::string trees = TRY(node_.call(Step::kOpen, arguments));
-  if (trees.size() != claims_.size() * sizeof(Id)) return invalid_reply();
+  if (trees.size() != claims_.size() * (sizeof(Id) + 1)) return invalid_reply();
   TRY(writer_.blobs().flush());
   std::string flags;
   for (Claim& claim : claims_) {
-    claim.last_tree = Id::from_raw(std::string_view(trees).substr(flags.size() * sizeof(Id)));
+    const std::string_view opened = std::string_view(trees).substr(flags.size() * (sizeof(Id) + 1));
+    claim.last_tree = Id::from_raw(opened);
+    claim.has_own_disk = opened[sizeof(Id)] != 0;
     if (claim.last_tree) claim.last_totals = TRY(writer_.check_tree(claim.last_tree));
     flags += claim.last_totals ? '\1' : '\0';
   }
@@ -219,7 +222,8 @@ std::vector<TaskResult> ClaimBackup::run() {
     const TaskClaim& named = task_.claims[i];
     Result<Backup> backup =
         uploaded ? writer_.write({named.series, named.uid, claim.tree, time_,
-                                  claim.tree == claim.last_tree ? claim.last_totals : std::nullopt})
+                                  claim.tree == claim.last_tree ? claim.last_totals : std::nullopt,
+                                  claim.has_own_disk})
                  : uploaded.error();
     flags += backup ? '\1' : '\0';
     const bool was_costly = !backup && !is_transient(backup.error()) &&

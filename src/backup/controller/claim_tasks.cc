@@ -70,7 +70,17 @@ Result<api::ObjectRef> node_of(const api::State& state,
   return found;
 }
 
-Result<> add_claim(Task& task, const api::Object& claim, const api::Object& volume) {
+// A restore of a claim that holds the repository would take all backups back to that time.
+Result<> add_claim(Task& task,
+                   const api::Object& claim,
+                   const api::Object& volume,
+                   std::string_view repository) {
+  std::string path = named_directory(volume);
+  if (!path.empty() && !path.ends_with('/')) path += '/';
+  if (task.is_own_node && !path.empty() && !repository.empty() &&
+      join({repository, "/"}).starts_with(path))
+    return fail(Code::kConflict, join({"backup-repository is inside its volume, ", path,
+                                       "; keep the backups on another disk"}));
   json::Tree tree;
   if (const std::optional<Duration> limit = TRY(claim_freeze_limit(claim.parse(tree))))
     task.freeze_limit = std::min(task.freeze_limit.value_or(*limit), *limit);
@@ -102,6 +112,23 @@ AcceptedShrinks accepted_shrinks(const api::State& state) {
   return accepted;
 }
 
+std::vector<std::string> unlabelled_successors(const api::State& state,
+                                               std::span<const Backup> newest) {
+  std::vector<std::string> found;
+  for (const Backup& backup : newest) {
+    const api::ObjectRef claim = claim_of_series(state, backup.series);
+    if (!claim || !api::skim(claim->text(), {"metadata", "labels", api::kBackupLabel}).empty())
+      continue;
+    const auto is_its_own = [&](const Backup& each) {
+      return each.series == backup.series && each.owner == backup_owner(each.cluster, claim->uid());
+    };
+    if (std::ranges::none_of(newest, is_its_own) &&
+        (found.empty() || found.back() != backup.series))
+      found.push_back(backup.series);
+  }
+  return found;
+}
+
 // A claim that has just been bound is still empty. It waits for the next round, unless it has a
 // schedule of its own.
 bool changes_labelled_claims(const api::Change& change) {
@@ -128,7 +155,8 @@ api::ObjectRef claim_of_series(const api::State& state, std::string_view series)
 // A claim that cannot join is left for a task of its own, which names the cause.
 Result<Task> claim_task(const api::State& state,
                         std::string_view series,
-                        std::string_view own_node) {
+                        std::string_view own_node,
+                        std::string_view repository) {
   std::vector<api::ObjectRef> claims{claim_of_series(state, series)};
   if (!claims[0]) return fail(Code::kNotFound, "it does not exist");
   const api::ObjectRef volume = TRY(readable_volume(state, *claims[0]));
@@ -136,7 +164,7 @@ Result<Task> claim_task(const api::State& state,
   Task task{.kind = Task::Kind::kClaims,
             .node = std::string(node->name()),
             .is_own_node = node->name() == own_node};
-  TRY(add_claim(task, *claims[0], *volume));
+  TRY(add_claim(task, *claims[0], *volume, repository));
   for (size_t next = 0; next < claims.size(); ++next) {
     std::vector<std::string> names;
     for_each_user(state, *claims[next], [&](json::Node pod) {
@@ -147,7 +175,8 @@ Result<Task> claim_task(const api::State& state,
       const auto is_same = [&](const api::ObjectRef& each) { return each->name() == name; };
       if (!other || !is_labelled(*other) || std::ranges::any_of(claims, is_same)) continue;
       const Result<api::ObjectRef> its_volume = readable_volume(state, *other);
-      if (its_volume && is_on_node(**its_volume, node) && add_claim(task, *other, **its_volume))
+      if (its_volume && is_on_node(**its_volume, node) &&
+          add_claim(task, *other, **its_volume, repository))
         claims.push_back(other);
     }
     if (claims.size() > kVolumesPerSessionMax)

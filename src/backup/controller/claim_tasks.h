@@ -17,14 +17,19 @@ struct ScheduledClaim {
 // Those with the label coracle.io/backup=true. A Pending one has no data, so it is left out.
 std::vector<ScheduledClaim> labelled_claims(const api::State& state, Duration default_interval);
 AcceptedShrinks accepted_shrinks(const api::State& state);  // An invalid time accepts nothing.
+// The series whose claim was created again, and has neither the label nor a backup of its own.
+std::vector<std::string> unlabelled_successors(const api::State& state,
+                                               std::span<const Backup> newest);
 // Whether the change makes that list worth reading before the next round.
 bool changes_labelled_claims(const api::Change& change);
 
 api::ObjectRef claim_of_series(const api::State& state, std::string_view series);
 
 // The task for this claim and for the labelled ones that share a Pod with it, also through others.
+// `repository` is the directory on `own_node` that takes the backups, or is empty.
 Result<Task> claim_task(const api::State& state,
                         std::string_view series,
-                        std::string_view own_node);
+                        std::string_view own_node,
+                        std::string_view repository);
 
 }  // namespace coracle::backup

@@ -14,6 +14,8 @@ namespace {
 // Pruning reads all trees, so a large repository is pruned once a day.
 constexpr uint64_t kSmallRepositoryBlobs = 20'000;
 constexpr Duration kLargePruneInterval = minutes(24 * 60);
+constexpr uint64_t kJsonSampleBytes = 6 * 1024;
+constexpr uint64_t kAccessCheckRounds = 8;
 constexpr size_t kRemovedTreesMax = 100;
 constexpr uint64_t kRepackBytesMin = 256 * 1024;
 
@@ -35,12 +37,16 @@ class Housekeeper {
  private:
   Result<> expire(const Backup& newest);
   Result<> sample();
+  Result<> check_json_files();
+  Result<bool> has_readers(Repository& repository);
   Result<> clean_cache();
   Result<> prune_current();
   Result<> tidy_former(Catalog::Generation& former);
   Result<> warn_of_damage();
   PruneOptions prune_options(const Catalog::Generation& generation) const;
   bool may_delete() const { return options_.retention.last > 0 && !report_.may_not_delete; }
+  // On a disk of its own, what a failed backup has written may take the room of all others.
+  bool frees_leftovers() const { return !options_.is_metered && options_.has_lasting_failure; }
   void note(Result<> outcome, std::string_view what);
 
   Catalog& catalog_;
@@ -49,6 +55,7 @@ class Housekeeper {
   HousekeepingMemory& memory_;
   Catalog::Generation& current_;
   std::vector<Backup> removed_;
+  std::map<std::string, bool> has_readers_;  // by the URL of a repository
   HousekeepingReport report_;
 };
 
@@ -61,6 +68,17 @@ void Housekeeper::note(Result<> outcome, std::string_view what) {
     LOG(kWarn, "backup: housekeeping is put off", kv("error", message));
   else if (report_.problem.empty())
     report_.problem = message;
+}
+
+// The file of a command that was killed counts for a day.
+Result<bool> Housekeeper::has_readers(Repository& repository) {
+  if (const auto known = has_readers_.find(repository.url()); known != has_readers_.end())
+    return known->second;
+  std::vector<Id> old;
+  const size_t count = TRY(repository.list(kReaderFolder, &old)).size();
+  for (const Id& id : old)
+    static_cast<void>(repository.remove(kReaderFolder, id));
+  return has_readers_[repository.url()] = count > old.size();
 }
 
 Result<> Housekeeper::expire(const Backup& newest) {
@@ -76,13 +94,16 @@ Result<> Housekeeper::expire(const Backup& newest) {
   if (const Backup* larger = last_before_shrinking(own))
     report_.warnings.emplace_back(
         newest.series,
-        join({"the backup ", describe(newest), " of ", series_title(newest.series),
-              " is much smaller than ", describe(*larger),
-              ", which is kept; check that the claim's disk is mounted. If its files were "
-              "deleted on purpose, annotate the claim with ",
+        join({"the backup ", describe(newest), " of ", series_title(newest.series), " ",
+              shrinking_cause(newest, *larger), " ", describe(*larger),
+              ", which is kept; check that the claim's disk is mounted. If the change "
+              "was on purpose, annotate the claim with ",
               kAcceptShrinkAnnotation, "=", rfc3339(larger->time)}));
-  if (!may_delete()) return {};
+  if (!may_delete() || !options_.has_listed_snapshots) return {};
   for (const Backup& backup : expired_backups(own, options_.retention)) {
+    if (TRY(has_readers(
+            (backup.is_in_repository() ? catalog_.generation_of(backup) : current_).repository)))
+      return {};
     Result<> removed = catalog_.remove(backup);
     report_.may_not_delete = !removed && removed.error().code == Code::kForbidden;
     if (!removed) return report_.may_not_delete ? Result<>() : removed;
@@ -94,18 +115,38 @@ Result<> Housekeeper::expire(const Backup& newest) {
 }
 
 Result<> Housekeeper::sample() {
+  SampleOptions sample{catalog_.context().job.random().next(), options_.uploaded_bytes,
+                       options_.is_metered};
+  if (may_delete()) sample.removes_orphans_after = kUnusedDataAge;
+  if (frees_leftovers()) sample.removes_orphans_after = Duration();
+  Result<> checked = check_sample(current_.repository, index_, sample);
+  report_.has_found_damage = !checked && checked.error().code == Code::kCorrupt;
+  return checked;
+}
+
+// Behind the uplink it checks a piece of one file, and the files that a command has found damaged.
+Result<> Housekeeper::check_json_files() {
   Repository& repository = current_.repository;
   port::Random& random = catalog_.context().job.random();
-  Result<> checked =
-      check_sample(repository, index_, {random.next(), options_.uploaded_bytes, may_delete()});
-  report_.has_found_damage = !checked && checked.error().code == Code::kCorrupt;
-  const size_t files = current_.snapshots.size() + index_.files().size();
-  if (!checked || files == 0) return checked;
-  const auto chosen = static_cast<size_t>(random.next() % files);
-  if (chosen < index_.files().size())
-    return check_json_file(repository, kIndexFolder, index_.files()[chosen].id);
-  return check_json_file(repository, kSnapshotFolder,
-                         current_.snapshots[chosen - index_.files().size()]);
+  if (!options_.is_metered || !memory_.has_checked_access_files ||
+      random.next() % kAccessCheckRounds == 0)
+    TRY(repository.check_access_files());
+  memory_.has_checked_access_files = true;
+  const size_t indexes = index_.files().size();
+  const bool samples_index = indexes > 0 && (current_.snapshots.empty() || random.next() % 2 == 0);
+  const uint64_t chosen =
+      samples_index ? random.next() % indexes
+                    : indexes + random.next() % std::max<size_t>(current_.snapshots.size(), 1);
+  for (size_t i = 0; i < indexes + current_.snapshots.size(); ++i) {
+    const Id& id = i < indexes ? index_.files()[i].id : current_.snapshots[i - indexes];
+    const bool is_marked = std::ranges::count(index_.damaged_files(), id) > 0;
+    if (options_.is_metered && !is_marked && i != chosen) continue;
+    TRY(check_json_file(repository, i < indexes ? kIndexFolder : kSnapshotFolder, id,
+                        options_.is_metered && !is_marked ? kJsonSampleBytes : UINT32_MAX));
+    if (is_marked)
+      static_cast<void>(repository.store().remove(repository.path_of(kDamagedFolder, id)));
+  }
+  return {};
 }
 
 Result<> Housekeeper::warn_of_damage() {
@@ -145,7 +186,8 @@ PruneOptions Housekeeper::prune_options(const Catalog::Generation& generation) c
   PruneOptions options{
       .repack_bytes =
           options_.is_metered ? std::max(kRepackBytesMin, options_.uploaded_bytes / 3) : UINT64_MAX,
-      .has_unfinished_backup = options_.has_unfinished_backup && &generation == &current_};
+      .has_unfinished_backup = options_.has_unfinished_backup && &generation == &current_,
+      .frees_new_packs = frees_leftovers()};
   for (const Backup& backup : removed_) {
     if (backup.generation == generation.number) options.removed_trees.push_back(backup.tree);
   }
@@ -156,15 +198,15 @@ Result<> Housekeeper::prune_current() {
   PruneOptions options = prune_options(current_);
   std::vector<Id>& trees = memory_.removed_trees;
   trees.insert(trees.end(), options.removed_trees.begin(), options.removed_trees.end());
-  const bool is_asked = !options_.deleted.empty();
-  if ((!may_delete() && !is_asked) || !catalog_.damage().empty() || !index_.damage().empty())
-    return {};
+  if (report_.may_not_delete || !catalog_.damage().empty() || !index_.damage().empty()) return {};
   const Mono now = catalog_.context().job.now();
   const bool is_small = index_.blob_count() < kSmallRepositoryBlobs;
-  options.frees_space = is_asked || !memory_.last_prune ||
-                        now - *memory_.last_prune >= kLargePruneInterval ||
-                        trees.size() >= kRemovedTreesMax ||
-                        (is_small && (!trees.empty() || TRY(index_.count_damaged_packs()) > 0));
+  const bool is_due = !memory_.last_prune || now - *memory_.last_prune >= kLargePruneInterval ||
+                      trees.size() >= kRemovedTreesMax ||
+                      (is_small && (!trees.empty() || TRY(index_.count_damaged_packs()) > 0));
+  options.frees_space = !options_.deleted.empty() || frees_leftovers() ||
+                        (may_delete() && is_due && options_.has_listed_snapshots);
+  if (options.frees_space && TRY(has_readers(current_.repository))) return {};
   options.removed_trees = trees;
   const Result<uint64_t> freed = prune(current_.repository, index_, current_.snapshots, options);
   report_.may_not_delete = !freed && freed.error().code == Code::kForbidden;
@@ -203,12 +245,14 @@ HousekeepingReport Housekeeper::run() {
     note(expire(newest), kNotRemoved);
   memory_.has_removed_headless_parts = true;
   note(sample(), "a sample of the repository failed its check");
+  note(check_json_files(), "cannot check the repository's index");
   note(warn_of_damage(), "cannot read the index");
   note(clean_cache(), "cannot clean the cache of backups");
   if (!report_.has_found_damage) note(prune_current(), kNotRemoved);
   for (Catalog::Generation& generation : catalog_.generations()) {
     if (&generation != &current_) note(tidy_former(generation), kNotRemoved);
   }
+  memory_.snapshots = report_.problem.empty() ? current_.snapshots : std::vector<Id>();
   return std::move(report_);
 }
 

@@ -14,6 +14,11 @@ struct HousekeepingMemory {
   bool may_have_parts = true;
   bool has_removed_headless_parts = false;
   std::optional<Mono> last_prune;
+  bool has_checked_access_files = false;
+  // Of the current repository. A long list of them is not fetched in every round.
+  std::vector<Id> snapshots;
+  size_t listed_snapshots = 0;
+  Mono listed_at;
 };
 
 struct HousekeepingOptions {
@@ -24,6 +29,8 @@ struct HousekeepingOptions {
   std::vector<Backup> deleted = {};  // by commands
   bool has_unfinished_backup = false;
   AcceptedShrinks accepted_shrinks = {};
+  bool has_lasting_failure = false;  // of a backup of this round
+  bool has_listed_snapshots = true;  // Otherwise none expires.
 };
 
 struct HousekeepingReport {

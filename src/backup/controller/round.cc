@@ -8,6 +8,8 @@ namespace coracle::backup {
 namespace {
 
 constexpr Duration kUrgentTaskPoll = seconds(1);
+constexpr size_t kShortListSnapshots = 24;
+constexpr Duration kRelistAfter = minutes(24 * 60);
 
 class Round final : Interlude {
  public:
@@ -25,6 +27,7 @@ class Round final : Interlude {
  private:
   Result<> run_urgent_tasks() override;
   Result<> run_task(const Task& task);
+  Result<> load_catalog(HousekeepingMemory& memory);
   Result<> open_writer();
   Result<Backup> delete_backup(const Task& task);
   Result<> report(TaskResult result);
@@ -37,6 +40,20 @@ class Round final : Interlude {
   Mono polled_at_;
 };
 
+// A listing costs traffic for each backup in it. A long one is repeated only when it has grown by a
+// quarter, or once a day. A round that fails forgets it.
+Result<> Round::load_catalog(HousekeepingMemory& memory) {
+  const Mono now = context_.job.now();
+  std::vector<Id> known = std::exchange(memory.snapshots, {});
+  if (!housekeeping_.is_metered || known.size() <= kShortListSnapshots ||
+      known.size() > memory.listed_snapshots + memory.listed_snapshots / 4 ||
+      now - memory.listed_at > kRelistAfter)
+    known.clear();
+  housekeeping_.has_listed_snapshots = known.empty();
+  if (housekeeping_.has_listed_snapshots) memory.listed_at = now;
+  return catalog_.load(memory.settled, known);
+}
+
 // After a failed upload the index in memory has packs that no file lists, so it is read again.
 Result<> Round::open_writer() {
   if (writer_ && writer_->blobs().state()) return {};
@@ -47,6 +64,8 @@ Result<> Round::open_writer() {
 
 Result<> Round::report(TaskResult result) {
   housekeeping_.uploaded_bytes += result.uploaded_bytes;
+  if (!result.backup && !is_transient(result.backup.error()) && result.uploaded_bytes > 0)
+    housekeeping_.has_lasting_failure = true;
   if (result.backup) result.url = context_.store.url_of(result.backup->path);
   return host_.report(result);
 }
@@ -83,7 +102,7 @@ Result<> Round::run_urgent_tasks() {
 }
 
 Result<HousekeepingReport> Round::run(HousekeepingMemory& memory) {
-  TRY(catalog_.load(memory.settled));
+  TRY(load_catalog(memory));
   TRY(host_.report_catalog(catalog_));
   TRY(open_writer());
   while (const std::optional<Task> task = TRY(host_.next_task(false))) {
@@ -93,7 +112,9 @@ Result<HousekeepingReport> Round::run(HousekeepingMemory& memory) {
   }
   housekeeping_.has_unfinished_backup = TRY(host_.has_unfinished_backup());
   housekeeping_.accepted_shrinks = TRY(host_.read_accepted_shrinks());
-  return keep_house(catalog_, writer_->index(), housekeeping_, memory);
+  HousekeepingReport done = keep_house(catalog_, writer_->index(), housekeeping_, memory);
+  if (housekeeping_.has_listed_snapshots) memory.listed_snapshots = memory.snapshots.size();
+  return done;
 }
 
 }  // namespace

@@ -28,7 +28,7 @@ Result<> SnapshotWriter::open() {
 Result<std::optional<SnapshotWriter::Totals>> SnapshotWriter::check_tree(const Id& tree) {
   std::optional<Totals> totals;
   if (!TRY(index_.has_intact(BlobType::kTree, tree))) return totals;
-  totals.emplace();
+  totals = Totals();
   BlobReader reader(repository_, index_);
   const auto check = [&](const TreeNode& entry, const node::ScratchFile& content) -> Result<bool> {
     TRY(repository_.context().job.check_cancelled());
@@ -84,7 +84,8 @@ Result<Backup> SnapshotWriter::write(const NewBackup& backup) {
                                    .cluster = cluster_,
                                    .uid = backup.uid,
                                    .bytes = totals->bytes,
-                                   .entries = totals->entries}));
+                                   .entries = totals->entries,
+                                   .own_disk = backup.has_own_disk}));
   if (Result<> checked = check_nothing_was_pruned(); !checked) {
     static_cast<void>(catalog_.remove(added));
     return std::move(checked).error();

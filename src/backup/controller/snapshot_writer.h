@@ -36,6 +36,7 @@ class SnapshotWriter {
     Id tree;
     Wall time;
     std::optional<Totals> known = {};
+    bool has_own_disk = false;
   };
   Result<Backup> write(const NewBackup& backup);
 

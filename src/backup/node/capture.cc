@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/node/capture.h"
 
+#include "backup/repository/directory_store.h"
 #include "nodeapi/volume/sync_source.h"
 
 namespace coracle::backup {
@@ -63,21 +64,31 @@ Result<> Capture::open(const CapturedVolume& volume, port::Random& random) {
   return {};
 }
 
-// A pass that trusts recent entries is a check for other writers, so it leaves out the claims that
-// have none. On the network's file systems, the metadata alone would miss recent writes.
+// A pass that trusts recent entries is a check for other writers. Where those are to be expected,
+// it compares the content: metadata miss the recent writes of other machines, and stores to a
+// mapped page that is dirty already. Cloning has cleaned all pages.
 Result<PassResult> Capture::run_passes(PassOptions options, PassClock& clock) {
   PassResult all;
   const bool trusts_recent = options.trusts_recent;
   for (const std::unique_ptr<Claim>& claim : claims_) {
     const Sharing sharing = claim->files.place().sharing;
-    if (trusts_recent && sharing == Sharing::kNobody) continue;
-    options.trusts_recent = trusts_recent && sharing != Sharing::kNetwork;
+    options.trusts_recent =
+        trusts_recent && (sharing == Sharing::kNobody || claim->files.spool().can_clone());
     options.reads_since = claim->reads_since;
     const PassResult result = TRY(run_pass(claim->files, options, clock, buffers_.chunk));
     if (claim->upload) claim->upload->note_pass(result);
     all.add(result);
   }
   return all;
+}
+
+std::string Capture::describe_opened() {
+  Claim& claim = *claims_.back();
+  const ClaimPlace& place = claim.files.place();
+  const bool has_own_disk =
+      place.sharing == Sharing::kHost &&
+      check_disk_is_mounted(options_.scratch.disk, place.path, options_.scratch.directory);
+  return std::string(claim.upload->load_last_backup().raw()) + (has_own_disk ? '\1' : '\0');
 }
 
 Result<> Capture::scan(PassClock& clock) {
@@ -115,7 +126,7 @@ Result<> Capture::capture_frozen(port::Freezer& freezer, const Writers& writers,
   PassOptions options{.copies = true, .may_clone = true, .is_frozen = true};
   PassResult result = TRY(run_passes(options, clock));
   if (result.has_raced) return keeps_changing(result);
-  // Further passes check the claims that others can write, until one finds no change.
+  // Further passes look for writers that were not frozen, until one finds no change.
   options.trusts_recent = true;
   for (int pass = 1; (result = TRY(run_passes(options, clock))).changes > 0; ++pass) {
     if (pass == kPassesMax) return keeps_changing(result);

@@ -7,7 +7,7 @@
 
 namespace coracle::backup {
 
-// Who else can write a volume while this node's Pods are frozen.
+// Who else is likely to write a volume while this node's Pods are frozen.
 enum class Sharing : uint8_t {
   kNobody,   // It is in the data directory, or replicated.
   kHost,     // Programs of this device, since it is a directory that an administrator has named.

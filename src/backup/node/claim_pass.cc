@@ -94,7 +94,8 @@ Result<PassResult> Pass::run() {
     }
     directories_.move_to(name);
     const std::string path = node::child_path(directories_.path(), name);
-    if (path == node::kPrivateDirectory) continue;
+    if (path.starts_with(node::kPrivateDirectory) && node::is_private_entry(claim_.tree(), path))
+      continue;
     const Result<> visited = visit(path);
     if (visited) continue;
     if (!nodeapi::has_vanished(visited.error())) return visited.error();

@@ -123,7 +123,7 @@ Result<uint32_t> checksum_of(const node::ScratchFile& file, uint64_t bytes) {
 
 // It gives the label and the trailer, and the size of the entries.
 Result<std::string> check_saved(const node::ScratchFile& file, uint64_t& entries_bytes) {
-  const Error damaged = fail(Code::kCorrupt, "the manifest is damaged");
+  Error damaged = fail(Code::kCorrupt, "the manifest is damaged");
   if (file.size() < sizeof(SavedEnd)) return damaged;
   const uint64_t covered = file.size() - sizeof(SavedEnd);
   const SavedEnd end = TRY(file.read_value<SavedEnd>(covered));

@@ -3,6 +3,8 @@
 
 #include "api/certificate_signers.h"
 #include "api/credential_records.h"
+#include "backup/api/claim_settings.h"
+#include "backup/repository/directory_store.h"
 #include "base/log.h"
 #include "cluster/status_answer.h"
 #include "http/syntax.h"
@@ -37,7 +39,8 @@ NodeHandler::~NodeHandler() {
 
 bool NodeHandler::takes(std::string_view path) const {
   const std::string_view action = action_of(path);
-  return action == kBackupRequest || action == kArchiveRequest || action == kExportErrorRequest;
+  return action == kBackupRequest || action == kArchiveRequest || action == kExportErrorRequest ||
+         action == kDiskRequest;
 }
 
 void NodeHandler::on_request(http::Request&& request, http::Response& response) {
@@ -59,10 +62,26 @@ Result<> NodeHandler::route(const http::Request& request, http::Response& respon
     response.answer(200, "text/plain", export_error_.first == volume ? export_error_.second : "");
     return {};
   }
+  if (action == kDiskRequest) {
+    check_disk(volume, response);
+    return {};
+  }
   if (action == kArchiveRequest) return begin_export(volume, request.query, response);
   Result<> submitted = submit(request.body, replies_.emplace_back(*this, response));
   if (!submitted) replies_.pop_back();
   return submitted;
+}
+
+void NodeHandler::check_disk(const std::string& volume, http::Response& response) {
+  const api::ObjectRef object = host_.view(volume).object;
+  const auto check = [&disk = host_.node.ports.disk, path = object ? named_directory(*object) : "",
+                      data = host_.node.options.data_directory] {
+    return !path.empty() && !check_disk_is_mounted(disk, path, data) ? path : std::string();
+  };
+  HttpReply& reply = replies_.emplace_back(*this, response);
+  host_.node.ports.volume_queue().submit(
+      reply.job, port::make_job(port::IfCancelled::kSkip, check,
+                                [&reply](std::string path) { reply.on_reply(std::move(path)); }));
 }
 
 void NodeHandler::HttpReply::on_reply(Result<std::string>&& reply) {

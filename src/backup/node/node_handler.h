@@ -5,6 +5,8 @@
 //   GET  archive[?id=ID]  a tar stream of one instant, which is aborted if it cannot be completed.
 //                         With an ID, the status 202 says to ask again: the instant takes longer
 //   GET  export-error     why the last export of that volume was aborted
+//   GET  disk             the path of a `local` or hostPath volume that is not on a mounted disk of
+//   its own
 // Without a session it has no timer, thread or buffer.
 #pragma once
 
@@ -40,15 +42,18 @@ class NodeHandler final : public nodeapi::ClaimContentHandler,
   class HttpReply final : public StepReply {
    public:
     HttpReply(NodeHandler& owner, http::Response& to) : response(to), owner_(owner) {}
+    void on_reply(Result<std::string>&& reply) override;  // It destroys this.
+
     http::Response& response;
+    port::JobHandle job;
 
    private:
-    void on_reply(Result<std::string>&& reply) override;
     NodeHandler& owner_;
   };
 
   Result<> route(const http::Request& request, http::Response& response);
   Result<> begin_export(const std::string& volume, std::string id, http::Response& response);
+  void check_disk(const std::string& volume, http::Response& response);
   void on_session_ended() override;
   void on_export_failed(const std::string& volume, const Error& error) override;
   bool is_pod_paused(const std::string& uid) const override;

@@ -84,6 +84,10 @@ Result<> BlobWriter::upload_pack(OpenPack& pack) {
   std::string header = repository_.key().encrypt(pack_header(pack.blobs), job.random());
   put_u32(header, static_cast<uint32_t>(header.size()));
   TRY(pack.bytes.append(header));
+  if (pack.bytes.size() > repository_.store().room())
+    return fail(Code::kTooLarge,
+                join({"no space left on the disk of ", repository_.store().url_of({}),
+                      "; keep fewer backups, label fewer claims, or use a larger disk"}));
   const Id id = TRY(id_of(pack.bytes));
   if (unindexed_.blobs() == 0) {
     first_unindexed_ = id;

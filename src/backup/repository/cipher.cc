@@ -60,6 +60,11 @@ std::string RepositoryKey::key_file(Wall now, port::Random& random) const {
   return text;
 }
 
+bool RepositoryKey::is_own_key_file(std::string_view text) {
+  return text.find(join({R"("N":)", std::to_string(kScryptCost), R"(,"r":1,)"})) !=
+         std::string_view::npos;
+}
+
 // The first block of a counter mode's key stream is the encrypted counter.
 std::string RepositoryKey::poly1305_key(std::string_view nonce) const {
   std::string mask(pki::kAesBlockBytes, '\0');

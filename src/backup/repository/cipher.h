@@ -24,6 +24,7 @@ class RepositoryKey {
   std::string folder_name() const;
   Id repository_id() const;
   std::string key_file(Wall now, port::Random& random) const;
+  static bool is_own_key_file(std::string_view text);  // and not one of `restic key add`
 
   Result<> encrypt(const node::ScratchFile& plain,
                    port::Random& random,

@@ -20,9 +20,9 @@ std::string folder_of(std::string_view path) {
 Result<> check_disk_is_mounted(port::Disk& disk,
                                const std::string& directory,
                                const std::string& data_directory) {
-  const Error unmounted = fail(Code::kConflict, join({directory,
-                                                      " is not on a mounted disk of its own; mount "
-                                                      "the disk, and create the directory on it"}));
+  Error unmounted = fail(Code::kConflict, join({directory,
+                                                " is not on a mounted disk of its own; mount "
+                                                "the disk, and create the directory on it"}));
   const Result<port::FileStat> own = disk.stat(directory);
   if (!own) return own.error().code == Code::kNotFound ? unmounted : own.error();
   for (const std::string& other : {std::string("/"), data_directory}) {
@@ -38,6 +38,14 @@ Result<> check_disk_is_mounted(port::Disk& disk,
 
 std::string DirectoryStore::url_of(std::string_view path) const {
   return join({path_, path_.ends_with('/') ? "" : "/", path});
+}
+
+// Freeing space begins with writing an index, so packs never take the last bytes.
+uint64_t DirectoryStore::room() const {
+  constexpr uint64_t kReserveBytesMax = 64 * 1024 * 1024;
+  const Result<port::Space> space = disk_.space(path_);
+  if (!space || space->total == 0) return UINT64_MAX;
+  return space->available - std::min({space->available, space->total / 50, kReserveBytesMax});
 }
 
 Result<> DirectoryStore::sync_parent(const std::string& path) {

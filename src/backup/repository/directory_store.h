@@ -16,12 +16,14 @@ Result<> check_disk_is_mounted(port::Disk& disk,
 
 class DirectoryStore final : public ObjectStore {
  public:
-  DirectoryStore(std::unique_ptr<port::Tree> tree,
+  DirectoryStore(port::Disk& disk,
+                 std::unique_ptr<port::Tree> tree,
                  std::string path,
                  port::JobContext& context,
                  Wall now,
                  RateLimit rate)
-      : tree_(std::move(tree)),
+      : disk_(disk),
+        tree_(std::move(tree)),
         path_(std::move(path)),
         context_(context),
         opened_wall_(now),
@@ -37,6 +39,7 @@ class DirectoryStore final : public ObjectStore {
                                Listing listing,
                                std::string_view token) override;
   Wall now() const override { return opened_wall_ + (context_.now() - opened_); }
+  uint64_t room() const override;
   std::string url_of(std::string_view path) const override;
 
  private:
@@ -44,6 +47,7 @@ class DirectoryStore final : public ObjectStore {
   Result<> sync_parent(const std::string& path);
   Result<> write_whole(const std::string& path, const node::ScratchFile& body);
 
+  port::Disk& disk_;
   const std::unique_ptr<port::Tree> tree_;
   const std::string path_;
   port::JobContext& context_;

@@ -77,11 +77,11 @@ Result<Id> Index::read_pack(JsonReader& json, std::vector<PackedBlob>& blobs) {
 }
 
 Result<> Index::load() {
-  if (repository_.has_entry(kDamagedFolder)) damaged_packs_ = TRY(repository_.list(kDamagedFolder));
+  if (repository_.has_entry(kDamagedFolder)) damaged_files_ = TRY(repository_.list(kDamagedFolder));
   std::vector<Id> old;
   for (const Id& id : TRY(repository_.list(kIndexFolder, &old))) {
     IndexFile file{.id = id, .is_old = std::ranges::binary_search(old, id, std::less<>())};
-    const Result<> read =
+    Result<> read =
         read_file(id, [&](const Id& pack, std::span<const PackedBlob> blobs) -> Result<> {
           file.blobs += static_cast<uint32_t>(blobs.size());
           if (!TRY(find_pack(pack))) return add_pack(pack, blobs);
@@ -94,6 +94,7 @@ Result<> Index::load() {
     if (!read)
       damage_ = read.error().message +
                 "; run `restic repair index` (before restic 0.16: `rebuild-index`)";
+    if (!read) damaged_files_.push_back(id);
     add_file(file);
   }
   return {};
@@ -105,7 +106,7 @@ Result<std::optional<BlobLocation>> Index::find(BlobType type, const Id& id) con
 
 Result<std::optional<BlobLocation>> Index::find_intact(BlobType type, const Id& id) const {
   std::optional<BlobLocation> location = TRY(find(type, id));
-  if (location && !damaged_packs_.empty() && TRY(pack(location->pack)).is_damaged) location.reset();
+  if (location && !damaged_files_.empty() && TRY(pack(location->pack)).is_damaged) location.reset();
   return location;
 }
 
@@ -132,7 +133,7 @@ Result<> Index::update_pack(uint32_t number, const PackInfo& pack) {
 
 Result<size_t> Index::count_damaged_packs() const {
   size_t count = 0;
-  for (const Id& id : damaged_packs_)
+  for (const Id& id : damaged_files_)
     count += TRY(find_pack(id)) ? 1U : 0U;
   return count;
 }
@@ -140,10 +141,9 @@ Result<size_t> Index::count_damaged_packs() const {
 Result<> Index::mark_damaged(uint32_t number) {
   PackInfo damaged = TRY(pack(number));
   if (std::exchange(damaged.is_damaged, true)) return {};
-  damaged_packs_.push_back(damaged.id);
+  damaged_files_.push_back(damaged.id);
   TRY(update_pack(number, damaged));
-  return repository_.store().put_small(repository_.path_of(kDamagedFolder, damaged.id),
-                                       "damaged\n");
+  return repository_.mark_damaged(damaged.id);
 }
 
 Result<> Index::add_pack(const Id& id, std::span<const PackedBlob> blobs) {
@@ -154,7 +154,7 @@ Result<> Index::add_pack(const Id& id, std::span<const PackedBlob> blobs) {
                  .blobs = static_cast<uint32_t>(blobs.size()),
                  .header_bytes = static_cast<uint32_t>(pack_header(blobs).size() +
                                                        kCipherOverheadBytes + kHeaderLengthBytes),
-                 .is_damaged = std::ranges::count(damaged_packs_, id) > 0};
+                 .is_damaged = std::ranges::count(damaged_files_, id) > 0};
   for (const PackedBlob& blob : blobs) {
     added.blob_bytes += blob.bytes;
     added.has_trees = added.has_trees || blob.type == BlobType::kTree;

@@ -59,6 +59,8 @@ class Index {
   // A damaged file is left out, so that backups go on. damage() names it.
   Result<> load();
   const std::string& damage() const { return damage_; }
+  // The files that are marked as damaged, and those that load() could not read.
+  const std::vector<Id>& damaged_files() const { return damaged_files_; }
 
   Result<std::optional<BlobLocation>> find(BlobType type, const Id& id) const;
   Result<std::optional<BlobLocation>> find_intact(BlobType type, const Id& id) const;
@@ -101,7 +103,7 @@ class Index {
   node::ScratchTable<BlobLocation> table_;  // also the numbers of the packs
   node::ScratchFile packs_;
   std::vector<IndexFile> files_;
-  std::vector<Id> damaged_packs_;
+  std::vector<Id> damaged_files_;
   std::string damage_;
 };
 

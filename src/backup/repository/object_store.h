@@ -43,6 +43,7 @@ class ObjectStore {
                                        std::string_view token) = 0;
 
   virtual Wall now() const = 0;  // That of an S3 server is known after the first request.
+  virtual uint64_t room() const { return UINT64_MAX; }  // for further packs
   virtual std::string url_of(std::string_view path) const = 0;
 
   // Calls `take`, which returns a Result<>, with each ObjectEntry.

@@ -94,6 +94,7 @@ Result<> Pruner::choose_packs(const PruneOptions& options) {
     if (pack.used_bytes > 0) waste += pack.blob_bytes - pack.used_bytes;
   }));
   uint64_t repack_bytes = waste > used / 3 ? std::max(options.repack_bytes, waste / 20) : 0;
+  repack_bytes = std::min(repack_bytes, repository_.store().room() / 2);
   std::vector<uint64_t> freed(rewrites_.size());
   for (const uint32_t share : {8U, 2U}) {  // The emptiest packs come first.
     TRY(update_packs([&](PackInfo& pack) {
@@ -102,7 +103,8 @@ Result<> Pruner::choose_packs(const PruneOptions& options) {
           (pack.is_damaged && pack.used_bytes > 0))
         return;
       const bool is_abandoned =
-          index_.files()[pack.index_file].is_old && !options.has_unfinished_backup;
+          options.frees_new_packs ||
+          (index_.files()[pack.index_file].is_old && !options.has_unfinished_backup);
       if (!pack.was_used && !pack.is_damaged && !is_abandoned) return;
       pack.is_obsolete = true;
       repack_bytes -= pack.used_bytes;

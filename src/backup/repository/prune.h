@@ -18,6 +18,7 @@ struct PruneOptions {
   // backup. It stays until it is old, and for as long as that backup is being tried again.
   std::vector<Id> removed_trees = {};
   bool has_unfinished_backup = false;
+  bool frees_new_packs = false;  // Such a pack goes at once.
 };
 
 // `snapshots` are all that the repository has, sorted. Afterwards the index is outdated. It returns

@@ -62,8 +62,30 @@ bool Repository::has_entry(std::string_view name) const {
 
 // The config comes last, because it makes the folder a repository.
 Result<> Repository::create() {
+  TRY(write_key_file());
+  return write_config();
+}
+
+Result<> Repository::check_access_files() {
+  constexpr port::Extent kWhole{0, 4096};
+  bool has_key = false;
+  for (const Id& id : TRY(list("keys/"))) {
+    const std::string text = TRY(store().get_small(path_of("keys/", id), kWhole));
+    if (Id::of(text) != id) static_cast<void>(remove("keys/", id));
+    has_key = has_key || (Id::of(text) == id && RepositoryKey::is_own_key_file(text));
+  }
+  if (!has_key) TRY(write_key_file());
+  node::ScratchFile config;
+  TRY(store().get(path_of("config"), kWhole, config));
+  return key_.authenticate(config, {0, config.size()}) ? Result<>() : write_config();
+}
+
+Result<> Repository::write_key_file() {
   const std::string key_file = key_.key_file(store().now(), context_.job.random());
-  TRY(store().put_small(path_of("keys/", Id::of(key_file)), key_file));
+  return store().put_small(path_of("keys/", Id::of(key_file)), key_file);
+}
+
+Result<> Repository::write_config() {
   const std::string config = join({R"({"version":2,"id":")", key_.repository_id().text(),
                                    R"(","chunker_polynomial":")", kChunkerPolynomial, R"("})"});
   return store().put_small(path_of("config"), key_.encrypt(config, context_.job.random()));
@@ -147,7 +169,7 @@ Result<> Repository::check_unlocked(Locks locks) {
   for (const Id& id : TRY(list(kLockFolder))) {
     bool is_exclusive = false;
     Wall time;
-    const Result<> read = read_json(kLockFolder, id, [&](JsonReader& json) {
+    Result<> read = read_json(kLockFolder, id, [&](JsonReader& json) {
       return json.read_object([&](std::string_view name) -> Result<> {
         if (name == "time")
           time = parse_rfc3339(TRY(json.read_string())).value_or(Wall());

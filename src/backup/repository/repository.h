@@ -25,8 +25,10 @@ struct RepositoryContext {
 inline constexpr std::string_view kIndexFolder = "index/";
 inline constexpr std::string_view kSnapshotFolder = "snapshots/";
 inline constexpr std::string_view kLockFolder = "locks/";
-// restic ignores this folder. It names the packs that new backups must not rely on.
+// restic ignores these two. The first names the files that new backups must not rely on. The second
+// has a file for each command that is reading a backup.
 inline constexpr std::string_view kDamagedFolder = "damaged/";
+inline constexpr std::string_view kReaderFolder = "readers/";
 
 // What is younger and unused may belong to a backup that is under way, or will be continued.
 inline constexpr Duration kUnusedDataAge = minutes(24 * 60);
@@ -53,6 +55,9 @@ class Repository {
 
   Result<bool> open();  // false: it does not exist
   Result<> create();
+  // Coracle derives its keys, so only restic needs the config and the key file. This writes them
+  // again if they are damaged or missing.
+  Result<> check_access_files();
   bool has_entry(std::string_view name) const;  // at its top, when it was opened
 
   const RepositoryContext& context() const { return context_; }
@@ -73,6 +78,9 @@ class Repository {
   Result<node::ScratchFile> load(std::string_view folder, const Id& id);
   Result<node::ScratchFile> download(std::string_view folder, const Id& id);  // not from the cache
   Result<> remove(std::string_view folder, const Id& id);
+  Result<> mark_damaged(const Id& id) {
+    return store().put_small(path_of(kDamagedFolder, id), "damaged\n");
+  }
 
   // `read` gets a JsonReader, and returns a Result<>.
   template <class Read>
@@ -97,6 +105,8 @@ class Repository {
   Result<> check_unlocked(Locks locks);
 
  private:
+  Result<> write_key_file();
+  Result<> write_config();
   Result<> skip_format_byte(DecryptedSource& source, const node::ScratchFile& file) const;
 
   const RepositoryContext& context_;

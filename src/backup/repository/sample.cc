@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/repository/sample.h"
 
+#include "base/log.h"
 namespace coracle::backup {
 namespace {
 
@@ -14,7 +15,8 @@ constexpr uint64_t kListedPackBytes = 400;
 Result<size_t> compare_packs(Repository& repository,
                              Index& index,
                              const std::string& digits,
-                             bool removes_orphans) {
+                             std::optional<Duration> orphan_age) {
+  bool removes_orphans = orphan_age.has_value();
   ObjectStore& store = repository.store();
   const std::string prefix =
       repository.path_of(join({"data/", digits.substr(0, 2), digits.size() < 2 ? "" : "/",
@@ -29,7 +31,8 @@ Result<size_t> compare_packs(Repository& repository,
       if (!is_listed[*number]) TRY(index.mark_damaged(*number));
       return {};
     }
-    if (!removes_orphans || !object.modified || store.now() - *object.modified < kUnusedDataAge)
+    if (!removes_orphans || (*orphan_age > Duration() &&
+                             store.now() - object.modified.value_or(store.now()) < *orphan_age))
       return {};
     // The listing of the index may have been outdated, so it is made again.
     const std::vector<Id> files = TRY(repository.list(kIndexFolder));
@@ -85,6 +88,7 @@ Result<> check_pack(Repository& repository, const PackInfo& pack, uint64_t bytes
 }
 
 Result<> check_random_pack(Repository& repository, Index& index, uint64_t bytes) {
+  if (index.pack_count() == 0) return {};
   const auto number =
       static_cast<uint32_t>(repository.context().job.random().next() % index.pack_count());
   const PackInfo pack = TRY(index.pack(number));
@@ -101,12 +105,11 @@ Result<> check_random_pack(Repository& repository, Index& index, uint64_t bytes)
 }  // namespace
 
 Result<size_t> find_missing_packs(Repository& repository, Index& index) {
-  return compare_packs(repository, index, {}, false);
+  return compare_packs(repository, index, {}, {});
 }
 
 Result<> check_sample(Repository& repository, Index& index, const SampleOptions& options) {
-  if (index.pack_count() == 0) return {};
-  const uint64_t bytes = options.uploaded_bytes / kSampleShare;
+  const uint64_t bytes = options.is_metered ? options.uploaded_bytes / kSampleShare : UINT64_MAX;
   const size_t damaged_before = TRY(index.count_damaged_packs());
   Result<> checked =
       check_random_pack(repository, index, std::clamp(bytes, kSampleBytesMin, kSampleBytesMax));
@@ -116,7 +119,8 @@ Result<> check_sample(Repository& repository, Index& index, const SampleOptions&
   for (uint64_t packs = index.pack_count(), turn = options.turn; packs > packs_max;
        packs /= 16, turn /= 16)
     digits += "0123456789abcdef"[turn % 16];
-  TRY(compare_packs(repository, index, digits, options.removes_orphans && index.damage().empty()));
+  TRY(compare_packs(repository, index, digits,
+                    index.damage().empty() ? options.removes_orphans_after : std::nullopt));
   if (TRY(index.count_damaged_packs()) == damaged_before) return {};
   TRY(find_missing_packs(repository, index));  // Whatever removed one pack may have removed many.
   if (!checked) return checked;
@@ -124,13 +128,32 @@ Result<> check_sample(Repository& repository, Index& index, const SampleOptions&
                                     repository.url(), "/data are missing or truncated"}));
 }
 
-Result<> check_json_file(Repository& repository, std::string_view folder, const Id& id) {
+Result<> check_json_file(Repository& repository,
+                         std::string_view folder,
+                         const Id& id,
+                         uint64_t bytes_max) {
   const std::optional<node::ScratchFile> cached = repository.cache().open(id);
-  if (!cached || cached->size() > kSampleBytesMin) return {};
-  const Result<node::ScratchFile> stored = repository.download(folder, id);
-  if (stored) return {};
-  if (stored.error().code != Code::kCorrupt || TRY(id_of(*cached)) != id) return stored.error();
-  return repository.store().put(repository.path_of(folder, id), *cached, id.raw());
+  if (!cached) return {};
+  const uint64_t bytes = std::min(bytes_max, cached->size());
+  const uint64_t pieces = (cached->size() + bytes) / (bytes + 1);
+  const uint64_t offset = std::min(
+      repository.context().job.random().next() % std::max<uint64_t>(pieces, 1) * (bytes + 1),
+      cached->size() - bytes);
+  const std::string path = repository.path_of(folder, id);
+  node::ScratchFile stored(repository.context().scratch, kSampleBytesMax);
+  Result<> read = repository.store().get(path, {offset, bytes + 1}, stored);  // It may have grown.
+  if (!read) return read.error().code == Code::kNotFound ? Result<>() : read;
+  bool is_same = stored.size() == std::min(bytes + 1, cached->size() - offset);
+  uint64_t at = offset;
+  TRY(stored.for_each_piece([&](std::string_view piece) -> Result<> {
+    is_same = is_same &&
+              TRY(cached->read_text(std::exchange(at, at + piece.size()), piece.size())) == piece;
+    return {};
+  }));
+  if (is_same || TRY(id_of(*cached)) != id) return {};
+  LOG(kWarn, "backup: replacing a damaged file by its local copy",
+      kv("url", repository.store().url_of(path)));
+  return repository.store().put(path, *cached, id.raw());
 }
 
 }  // namespace coracle::backup

@@ -9,7 +9,8 @@ namespace coracle::backup {
 struct SampleOptions {
   uint64_t turn = 0;            // It rises with each round.
   uint64_t uploaded_bytes = 0;  // A round that has cost more anyway checks more.
-  bool removes_orphans = false;
+  bool is_metered = true;       // Otherwise it looks for all packs.
+  std::optional<Duration> removes_orphans_after = {};
 };
 
 // It reads some blobs of one pack, and compares a part of the list of packs with the index. It
@@ -17,9 +18,12 @@ struct SampleOptions {
 // an interrupted backup, which no index lists.
 Result<> check_sample(Repository& repository, Index& index, const SampleOptions& options);
 
-// It reads one JSON file, and replaces it by the cache's copy if it is damaged.
-Result<> check_json_file(Repository& repository, std::string_view folder, const Id& id);
-
+// Compares up to that many bytes of a JSON file with the cache's copy, which the writer relies on.
+// If they differ, it uploads the copy.
+Result<> check_json_file(Repository& repository,
+                         std::string_view folder,
+                         const Id& id,
+                         uint64_t bytes_max);
 // It lists all packs, and marks those that are missing. The result is their number.
 Result<size_t> find_missing_packs(Repository& repository, Index& index);
 

@@ -10,11 +10,12 @@ struct Snapshot {
   Id tree;
   Wall time;
   std::string path;     // the only one, without its first slash
-  uint64_t number = 0;  // above all earlier ones of the repository; 0: Coracle did not write it
+  uint64_t number = 0;  // above all earlier ones of the repository; 0: it has no tags of Coracle
   uint64_t cluster = 0;
   std::string uid = {};  // of a claim
   uint64_t bytes = 0;    // of its files, without holes
   uint64_t entries = 0;
+  uint64_t own_disk = 0;  // 1: the claim was on a mounted disk of its own
 };
 
 Result<Snapshot> read_snapshot(Repository& repository, const Id& id);

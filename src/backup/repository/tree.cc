@@ -73,6 +73,20 @@ Result<std::string> go_unquoted(std::string_view quoted) {
   return name.append(quoted);
 }
 
+void append_go_string(std::string& text, std::string_view value) {
+  size_t at = text.size();
+  json::write_string(text, value);
+  while ((at = text.find_first_of("<>&", at)) != std::string::npos)
+    text.replace(at, 1, "\\u00" + hex({&text[at], 1}));
+}
+
+std::string go_time(Wall time) {
+  std::string text = rfc3339_nano(time);
+  text.erase(text.find_last_not_of("0Z") + 1);
+  if (text.ends_with('.')) text.pop_back();
+  return text + "Z";
+}
+
 void append_number(std::string& text, std::string_view key, uint64_t number) {
   text.append(",\"").append(key).append("\":").append(std::to_string(number));
 }
@@ -84,7 +98,7 @@ void append_plain(std::string& text, std::string_view key, std::string_view valu
 // JSON holds only Unicode, so other bytes are repeated in base64.
 void append_bytes(std::string& text, std::string_view key, std::string_view value) {
   text.append("\"").append(key).append("\":");
-  json::write_string(text, value);
+  append_go_string(text, value);
   if (!json::is_utf8(value)) append_plain(text, join({key, "_raw"}), base64(value));
 }
 
@@ -130,36 +144,39 @@ uint64_t TreeNode::data_bytes() const {
   return bytes;
 }
 
-// Inodes and times of access are left out where possible, so that equal files give equal trees.
+// Inodes and other times are left out where possible, so that equal files give equal trees. The
+// text is the one that restic would write, because `restic rewrite` refuses any other.
 void append_node_head(std::string& text, const TreeNode& node) {
   const NodeType& type = *std::ranges::find(kNodeTypes, node.type, &NodeType::type);
   uint32_t mode = type.go_mode | (node.mode & 0777);
   for (const auto& [unix_bit, go_bit] : kSpecialBits)
     mode |= (node.mode & unix_bit) != 0 ? go_bit : 0;
   text += R"({"name":)";
-  json::write_string(text, go_quoted(node.name));
+  append_go_string(text, go_quoted(node.name));
   append_plain(text, "type", type.name);
-  append_number(text, "mode", mode);
-  const std::string modified = rfc3339_nano(node.modified);
-  append_plain(text, "mtime", modified);
-  append_plain(text, "atime", modified);
+  if (mode != 0) append_number(text, "mode", mode);
+  const std::string modified = go_time(node.modified);
+  for (const char* key : {"mtime", "atime", "ctime"})
+    append_plain(text, key, modified);
   append_number(text, "uid", node.uid);
   append_number(text, "gid", node.gid);
-  if (node.links > 1 && node.type != TarType::kDirectory) {
-    append_number(text, "inode", node.inode);
-    append_number(text, "device_id", node.file_system);
-    append_number(text, "links", node.links);
+  const bool is_linked = node.links > 1 && node.type != TarType::kDirectory;
+  for (const auto& [key, number] :
+       {std::pair("inode", is_linked ? node.inode : 0),
+        std::pair("device_id", is_linked ? node.file_system : 0), std::pair("size", node.size),
+        std::pair("links", uint64_t{is_linked ? node.links : 0})}) {
+    if (number != 0) append_number(text, key, number);
   }
-  if (node.size > 0) append_number(text, "size", node.size);
   if (node.type == TarType::kSymlink) append_bytes(text.append(","), "linktarget", node.link);
-  if (node.type == TarType::kBlockDevice || node.type == TarType::kCharacterDevice)
-    append_number(text, "device", device_number(node.device_major, node.device_minor));
   for (const auto& attribute : node.attributes) {
     text += &attribute == node.attributes.data() ? R"(,"extended_attributes":[{)" : ",{";
     append_bytes(text, "name", attribute.first);
     append_plain(text, "value", base64(attribute.second));
     text += &attribute == &node.attributes.back() ? "}]" : "}";
   }
+  if (const uint64_t device = device_number(node.device_major, node.device_minor);
+      device != 0 && (node.type == TarType::kBlockDevice || node.type == TarType::kCharacterDevice))
+    append_number(text, "device", device);
   if (node.is_sparse) {
     std::string extents;
     for (const port::Extent& extent : node.extents) {
@@ -168,7 +185,7 @@ void append_node_head(std::string& text, const TreeNode& node) {
     }
     append_plain(text, "coracle_extents", base64(extents));
   }
-  if (node.type == TarType::kFile) text += R"(,"content":[)";
+  text += node.type == TarType::kFile ? R"(,"content":[)" : R"(,"content":null)";
 }
 
 void append_node_tail(std::string& text, const TreeNode& node) {

@@ -2,6 +2,8 @@
 // restic's tree blobs: the entries of one directory as JSON, sorted by name.
 #pragma once
 
+#include <span>
+
 #include "backup/repository/json_reader.h"
 #include "node/disk/scratch_file.h"
 #include "node/image/tar.h"

@@ -48,6 +48,11 @@ Location split_location(std::string_view text) {
 Result<backup::S3Values> s3_credentials(port_linux::Machine& machine, const Config& config) {
   backup::S3Values own = TRY(backup::s3_values_of(config, machine.disk()));
   Result<backup::Target> cluster = cluster_target(machine, config);
+  if ((!cluster || cluster->s3.empty()) && own["etcd-s3-access-key"].empty())
+    return fail(Code::kBadRequest,
+                "no credentials for the bucket: give etcd-s3-access-key and etcd-s3-secret-key, or "
+                "AWS's environment variables. "
+                "To restore a claim with them, run the command on a server");
   if (!cluster || cluster->s3.empty()) return own;
   const auto differs = [&](const char* key) {
     return !own[key].empty() && own[key] != trim(cluster->s3[key]);
@@ -101,6 +106,13 @@ Result<std::unique_ptr<BackupSource>> BackupSource::open(port_linux::Machine& ma
     target.directory = place.folder;
   }
   std::unique_ptr<BackupSource> source = TRY(open(machine, config, target, Cache::kBypass));
+  const Result<bool> is_repository =
+      source->catalog().backups().empty() ? source->store_->exists("config") : false;
+  if (is_repository && *is_repository)
+    return fail(
+        Code::kBadRequest,
+        join({location, " is a restic repository that was renamed; its name must be ",
+              source->catalog().current().repository.key().folder_name(), " for the newest key"}));
   source->named_ = std::move(place.backup);
   return source;
 }

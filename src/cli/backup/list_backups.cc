@@ -13,7 +13,10 @@ constexpr TableColumn kBackupColumns[] = {
 
 std::string note_about(backup::Catalog& catalog, const backup::Backup& backup) {
   const std::span<const backup::Backup> series = catalog.series(backup.series);
-  if (backup::last_before_shrinking(series) == &backup) return "later ones are much smaller";
+  if (backup::last_before_shrinking(series) == &backup)
+    return backup.has_own_disk && !series.back().has_own_disk && series.back().bytes > 0
+               ? "later ones lack its disk"
+               : "later ones are much smaller";
   if (backup.owner != series.back().owner)
     return backup.series == backup::kStateSeries ? "before a restore"
                                                  : "of an earlier claim or cluster";
@@ -68,14 +71,19 @@ Result<int> list_backups(const Arguments& arguments) {
       describe_backup(*source, backup, items.append_object());
   }
   if (!catalog.damage().empty()) print_error(join({"warning: ", catalog.damage(), "\n"}));
+  if (catalog.has_locked_backups())
+    print_error("warning: there are further backups that the keys in secrets.key do not open\n");
   if (wants_json(config))
     print_json(tree.root());
   else if (items.size() > 0)
     print_table(kBackupColumns, items);
   else
-    print_error(
-        join({"No backups in ", catalog.context().store.url_of({}),
-              catalog.has_locked_backups() ? " that the keys in secrets.key open" : "", ".\n"}));
+    print_error(join({"No backups", wanted.empty() ? "" : " below /", wanted, " in ",
+                      catalog.context().store.url_of({}),
+                      catalog.backups().empty()
+                          ? ""
+                          : "; `coracle backup list` without a claim shows the others",
+                      ".\n"}));
   return 0;
 }
 

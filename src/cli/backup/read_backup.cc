@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The commands that read a backup's content from a repository: verify, and the two restores.
+#include "backup/api/claim_settings.h"
+#include "backup/api/protocol.h"
 #include "backup/api/s3_options.h"
 #include "cli/backup/commands.h"
 #include "cli/json_output.h"
@@ -28,6 +30,7 @@ Result<uint64_t> download(backup::BackupReader& reader, uint64_t expected_bytes,
 // Only the cluster's own repository is ever written to.
 Result<> verify_one(BackupSource& source, const backup::Backup& backup, bool marks_damage) {
   backup::BackupReader reader(source.catalog(), backup);
+  if (marks_damage) reader.hold_retention();
   const Result<uint64_t> bytes = download(reader, backup.bytes, nullptr);
   if (!bytes && marks_damage) reader.mark_damage();
   if (!bytes)
@@ -51,6 +54,17 @@ Result<int> verify_newest(BackupSource& source) {
   }
   if (!catalog.damage().empty()) return fail(Code::kCorrupt, catalog.damage());
   return status;
+}
+
+// The files of a disk must not land in its empty mount point.
+Result<> check_disk_is_back(VolumeApi& api, const Claim& claim) {
+  if (!claim.node() || claim.object()["metadata"]["annotations"][backup::kAcceptShrinkAnnotation])
+    return {};
+  const Result<std::string> path = api.session().get(
+      volume_route(claim.node_name(), object_name(claim.volume()), backup::kDiskRequest));
+  if (!path || path->empty()) return {};
+  return refused({"the backup is of a mounted disk, but none is mounted at ", *path, " on node ",
+                  claim.node_name(), "; mount it, or restore the backup into another claim"});
 }
 
 // Those of the newest backup of the state, which the restored one may be older than.
@@ -102,9 +116,13 @@ Result<int> verify_in_repository(const Arguments& arguments) {
   if (!other_holder(target).empty()) return run_on_server(target.server, arguments);
   const std::unique_ptr<BackupSource> source =
       TRY(BackupSource::open(machine, config, target, BackupSource::Cache::kBypass));
-  if (!backup::is_backup_id(operand)) return verify_newest(*source);
-  TRY(verify_one(*source, TRY(source->choose(operand, {})), true));
-  return 0;
+  const auto verify_named = [&]() -> Result<int> {
+    TRY(verify_one(*source, TRY(source->choose(operand, {})), true));
+    return 0;
+  };
+  Result<int> status = backup::is_backup_id(operand) ? verify_named() : verify_newest(*source);
+  source->catalog().mark_damaged_files();
+  return status;
 }
 
 Result<int> restore_claim(const Arguments& arguments) {
@@ -114,6 +132,10 @@ Result<int> restore_claim(const Arguments& arguments) {
   const std::string series = TRY(named_series(config, name));
   port_linux::Machine machine;
   const bool is_location = !backup::is_backup_id(from) && is_backup_location(machine.disk(), from);
+  if (!is_location && arguments.positional.size() > 3)
+    return fail(Code::kBadRequest, join({from, " is neither s3://BUCKET/FOLDER nor a directory"}));
+  const std::string id =
+      arguments.positional.size() > (is_location ? 3U : 2U) ? arguments.positional.back() : "";
   const std::optional<backup::Target> target =
       is_location ? std::optional<backup::Target>() : TRY(cluster_target(machine, config));
   if (target && !other_holder(*target).empty()) return run_on_server(target->server, arguments);
@@ -125,7 +147,7 @@ Result<int> restore_claim(const Arguments& arguments) {
     const std::unique_ptr<BackupSource> source =
         TRY(target ? BackupSource::open(machine, config, *target, BackupSource::Cache::kUse)
                    : BackupSource::open(machine, config, from));
-    const backup::Backup backup = TRY(source->choose(is_location ? "" : from, series));
+    const backup::Backup backup = TRY(source->choose(id, series));
     if (backup.series == backup::kStateSeries)
       return fail(Code::kBadRequest,
                   "this is a backup of the cluster state: use `coracle restore`");
@@ -133,14 +155,16 @@ Result<int> restore_claim(const Arguments& arguments) {
         printable(join({"reading ", source->url_of(backup), ", the backup of ",
                         backup::series_title(backup.series), " at ", rfc3339(backup.time)})) +
         "\n");
+    if (backup.has_own_disk && backup.series == series) TRY(check_disk_is_back(api, claim));
     backup::BackupReader reader(source->catalog(), backup);
+    if (target) reader.hold_retention();
     std::unique_ptr<node::ByteSource> archive = TRY(reader.open());
     Result<> imported = import_claim(
         api, claim, {std::move(archive), backup.is_in_repository() ? 0 : backup.bytes}, config);
     if (!imported && target) reader.mark_damage();
     return imported;
   };
-  const Result<> restored = restore().with("cannot restore " + name);
+  const Result<> restored = restore().with("cannot restore " + backup::series_title(series));
   if (restored) return 0;
   return fail(restored.error().code,
               printable(restored.error().message));  // Pods choose the file names.

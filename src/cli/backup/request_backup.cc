@@ -46,7 +46,7 @@ Attempt attempt_request(port_linux::Machine& machine,
   if (target.server.empty()) return fail(Code::kTimeout, "the cluster has no leader");
   Result<int> status = run_on_server(target.server, arguments);
   if (!status) status.error().code = Code::kTimeout;
-  return std::move(status).with("server " + target.server);
+  return status;
 }
 
 }  // namespace
@@ -59,7 +59,8 @@ Result<int> run_on_server(const std::string& server, Arguments arguments) {
   arguments.config.node = server;
   const api::RemoteCommand& command =
       *api::find_remote_command("backup-" + arguments.positional[0]);
-  return run_remotely(*find_verb("backup"), command, std::move(arguments), {});
+  return run_remotely(*find_verb("backup"), command, std::move(arguments), {})
+      .with("server " + server);
 }
 
 Result<std::string> named_series(const Config& config, const std::string& claim) {

@@ -80,7 +80,10 @@ Result<std::string> ServerCommands::rotate_secrets_key() {
         Code::kConflict,
         "cannot rotate the Secrets key during a CA rotation; see `coracle certificate status`");
   TRY(state_.vault.renew());
-  return std::string("Secrets are encrypted with a new key from now on\n");
+  return std::string(
+      "Secrets are encrypted with a new key from now on\n"
+      "New backups need it: run `coracle secrets export` again, and keep that file on another "
+      "machine\n");
 }
 
 }  // namespace coracle::daemon

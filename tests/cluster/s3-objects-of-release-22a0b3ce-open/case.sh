@@ -45,8 +45,13 @@ rm "$renamed"
 backup now files
 equal "the old objects of the claim behind a newer backup" "$(old_files claims)" 0
 
+# A site that has gone back to that release has objects of both formats, and the times order them.
+later=$(echo "$old"/s3/bucket/state/*.backup | sed 's/-20..\(....T\)/-2199\1/')
+install -D "$old"/s3/bucket/state/*.backup "$bucket/state/${later##*/}"
+contains "the newest backup of the state" "$(backup list | grep 'cluster state' | tail -n 1)" " 2199-"
+
 stop_daemon 6
-rm -r "$WORK/h6/data/store" "$bucket"/*
+rm -r "$WORK/h6/data/store" "${bucket:?}"/*
 cp -r "$old"/s3/bucket/* "$bucket"
 host 6 "$CORACLE" restore s3://b --data-dir "$WORK/h6/data" "${DIRECTORY_S3_OPTIONS[@]}"
 start_server 6

@@ -136,6 +136,69 @@ TEST_F(RepositoryTest, LaterBackupsDoNotRelyOnAPackThatASampleFoundMissing) {
   EXPECT_EQ(read_claim(), tree_at("/claim"));
 }
 
+TEST_F(RepositoryTest, ADamagedIndexThatTheCacheHidesIsRepaired) {
+  for (int i = 0; i < 400; ++i)
+    put(std::to_string(i), noise(8));
+  ASSERT_TRUE(back_up_claim());
+  const std::string key = keys_with("/index/").at(0);
+  ASSERT_GT(s3.objects[key].bytes.size(), 12'000u);
+  const auto damage = [&] {
+    s3.objects[key].bytes.back() ^= 1;
+    EXPECT_PRED2(contains, read_claim(), "is damaged");
+  };
+  damage();
+  mark_damaged_files();
+  ASSERT_TRUE(back_up_claim());
+  EXPECT_EQ(read_claim(), tree_at("/claim"));
+  EXPECT_TRUE(keys_with("/damaged/").empty());
+  damage();
+  for (int round = 0; round < 40 && contains(read_claim(), "is damaged"); ++round)
+    ASSERT_TRUE(back_up_claim());
+  EXPECT_EQ(read_claim(), tree_at("/claim"));
+  damage();
+  options.is_metered = false;
+  ASSERT_TRUE(back_up_claim());
+  EXPECT_EQ(read_claim(), tree_at("/claim"));
+}
+
+TEST_F(RepositoryTest, TheFilesThatOnlyResticNeedsAreWrittenAgain) {
+  ASSERT_TRUE(back_up("state"));
+  const std::string config = keys_with("/config").at(0);
+  const std::string key = keys_with("/keys/").at(0);
+  s3.objects[config].bytes.clear();
+  s3.objects[key].bytes[9] ^= 1;
+  memory = {};
+  ASSERT_TRUE(back_up("state"));
+  EXPECT_NE(s3.objects[config].bytes, "");
+  EXPECT_EQ(keys_with("/keys/").size(), 1u);
+  EXPECT_FALSE(s3.objects.contains(key));
+}
+
+TEST_F(RepositoryTest, NothingExpiresWhileABackupIsBeingRead) {
+  options.retention.last = 1;
+  ASSERT_TRUE(back_up("being read"));
+  Opened opened(*this, {});
+  ASSERT_TRUE(opened.catalog.load());
+  BackupReader reader(opened.catalog, opened.catalog.backups().back());
+  reader.hold_retention();
+  ASSERT_TRUE(back_up("newer"));
+  EXPECT_EQ(*node::read_whole(**reader.open(), 100), "being read");
+  s3.now = s3.now + kDay;  // The reader was killed.
+  ASSERT_TRUE(back_up("newest"));
+  EXPECT_EQ(ids_of(kStateSeries).size(), 1u);
+}
+
+TEST_F(RepositoryTest, ManyBackupsDoNotMakeEachRoundCostly) {
+  options.retention.last = 0;
+  for (int i = 0; i < 300; ++i) {
+    if (i == 200) s3.traffic = 0;
+    put("file", i < 200 ? std::to_string(i) : "unchanged");
+    ASSERT_TRUE(back_up_claim());
+  }
+  EXPECT_LT(s3.traffic / 100, 25'000u);
+  EXPECT_EQ(ids_of(kClaimSeries).size(), 300u);
+}
+
 TEST_F(RepositoryTest, BackupsContinueWithoutTheRightToDelete) {
   s3.refused_method = "DELETE";
   for (const char* state : {"1", "2", "3", "4"}) {

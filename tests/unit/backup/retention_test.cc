@@ -11,6 +11,7 @@ constexpr Wall kMonday = unix_time(1'704'067'200);  // 2024-01-01
 // Their IDs count from 0.
 std::vector<Backup> series_of(const std::vector<uint64_t>& sizes, Duration interval) {
   std::vector<Backup> backups;
+  backups.reserve(sizes.size());
   for (const uint64_t bytes : sizes)
     backups.push_back({.series = "claims/default/data",
                        .path = {},
@@ -47,6 +48,15 @@ TEST(Retention, KeepsTheLastBackupBeforeEachLoss) {
   EXPECT_EQ(kept_ids(series_of({900, 3, 0, 0, 0}, minutes(1)), {1, 0, 0}), "1 4 ");
   EXPECT_EQ(kept_ids(series_of({1 << 20, 400, 400, 0, 0}, minutes(1)), {1, 0, 0}), "0 2 4 ");
   EXPECT_EQ(kept_ids(series_of({1000, 0, 900, 900}, minutes(1)), {1, 0, 0}), "3 ");
+}
+
+TEST(Retention, NewDataInAnEmptyMountPointDisplaceNothing) {
+  std::vector<Backup> backups = series_of({9000, 9000, 9000, 9000, 9000}, minutes(1));
+  backups[0].has_own_disk = backups[1].has_own_disk = true;
+  EXPECT_EQ(kept_ids(backups, {1, 0, 0}), "1 4 ");
+  EXPECT_FALSE(default_backup(backups));
+  backups[4].has_own_disk = true;
+  EXPECT_EQ(kept_ids(backups, {1, 0, 0}), "4 ");
 }
 
 TEST(Retention, TheStateMayShrink) {

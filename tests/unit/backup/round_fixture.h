@@ -75,6 +75,12 @@ class RoundFixture : public ClaimFixture, RoundListener {
     });
     return read ? text : read.error().message;
   }
+  void mark_damaged_files() {  // as `coracle backup verify` does
+    Opened opened(*this, {});
+    EXPECT_TRUE(opened.catalog.load());
+    static_cast<void>(BackupReader(opened.catalog, opened.catalog.backups().back()).open());
+    opened.catalog.mark_damaged_files();
+  }
   std::vector<std::string> ids_of(std::string_view series) {
     Opened opened(*this, {});
     EXPECT_TRUE(opened.catalog.load());
@@ -126,7 +132,7 @@ class RoundFixture : public ClaimFixture, RoundListener {
     if (step == Step::kOffer || step == Step::kFetch) arguments.number();
     switch (step) {
       case Step::kOpen:
-        return std::string(upload.load_last_backup().raw());
+        return capture->describe_opened();
       case Step::kScan:
         if (arguments.text()[0] == 0) upload.forget_last_backup();
         TRY(capture->scan(writers));
