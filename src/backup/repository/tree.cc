@@ -27,6 +27,8 @@ constexpr std::pair<uint32_t, uint32_t> kSpecialBits[] = {
     {04000, 1U << 23}, {02000, 1U << 22}, {01000, 1U << 20}};
 constexpr size_t kContentMemoryBytes = 256 * 1024;
 constexpr size_t kExtentBytes = 16;
+constexpr std::string_view kGoEscapeLetters = "\"\\abfnrtv";
+constexpr std::string_view kGoEscapeMeanings = "\"\\\a\b\f\n\r\t\v";
 
 Error invalid_tree() {
   return fail(Code::kCorrupt, "it has an invalid entry");
@@ -38,17 +40,17 @@ std::string go_quoted(std::string_view name) {
   std::string quoted;
   for (const char& c : name) {
     const auto byte = static_cast<uint8_t>(c);
-    if (byte < ' ' || (byte > '~' && !is_text))
+    if (const size_t known = kGoEscapeMeanings.find(c); known != std::string_view::npos)
+      quoted.append("\\").push_back(kGoEscapeLetters[known]);
+    else if (byte < ' ' || byte == 0x7f || (byte > '~' && !is_text))
       quoted.append("\\x").append(hex({&c, 1}));
     else
-      quoted.append(c == '"' || c == '\\' ? "\\" : "").push_back(c);
+      quoted += c;
   }
   return quoted;
 }
 
 Result<std::string> go_unquoted(std::string_view quoted) {
-  constexpr std::string_view kLetters = "\"\\abfnrtv";
-  constexpr std::string_view kMeanings = "\"\\\a\b\f\n\r\t\v";
   std::string name;
   for (size_t at = 0; (at = quoted.find('\\')) != std::string_view::npos;) {
     name += quoted.substr(0, at);
@@ -59,7 +61,7 @@ Result<std::string> go_unquoted(std::string_view quoted) {
     uint32_t code = 0;
     for (const char byte : number)
       code = code << 8 | static_cast<uint8_t>(byte);
-    const size_t known = kLetters.find(letter);
+    const size_t known = kGoEscapeLetters.find(letter);
     if (number.size() * 2 != digits || code > 0x10ffff ||
         (digits == 0 && known == std::string_view::npos))
       return invalid_tree();
@@ -67,7 +69,7 @@ Result<std::string> go_unquoted(std::string_view quoted) {
     if (digits > 2)
       name.append(bytes, json::utf8_put(bytes, code));
     else
-      name += digits == 2 ? number[0] : kMeanings[known];
+      name += digits == 2 ? number[0] : kGoEscapeMeanings[known];
     quoted.remove_prefix(at + 2 + digits);
   }
   return name.append(quoted);
