@@ -132,19 +132,25 @@ void RestoreGuard::on_probed(const std::string& with_quorum) {
   admit_servers_without_quorum(now);
 }
 
-// One server without a quorum may only be cut off from the others.
+// A server without a quorum may only be cut off from the others, and the backup may not know them
+// all. If a majority of its list lacks a quorum, or a stranger calls, the cluster has probably
+// grown since.
 void RestoreGuard::admit_servers_without_quorum(Mono now) {
   const auto lacks_quorum = [now](const Candidate& each) {
     return now - each.unready_since.value_or(now) >= kWithoutQuorumFor;
   };
-  const auto unknown = std::ranges::count_if(candidates_, [&](const Candidate& each) {
-    return each.is_listed && !lacks_quorum(each) && !is_member(each.server.host);
-  });
-  if (unknown <= std::ranges::count(candidates_, true, &Candidate::is_listed) / 2)
-    is_quorum_ruled_out_ = true;
+  size_t listed = 0;
+  size_t without_quorum = 0;
+  size_t unknown = 0;
+  for (const Candidate& each : candidates_) {
+    if (!each.is_listed) continue;
+    ++listed;
+    if (!is_member(each.server.host)) ++(lacks_quorum(each) ? without_quorum : unknown);
+  }
+  const bool is_quorum_ruled_out = std::max(unknown, without_quorum) <= listed / 2;
   for (Candidate& each : candidates_) {
     if (!lacks_quorum(each)) continue;
-    each.is_admitted = each.is_admitted || is_quorum_ruled_out_;
+    each.is_admitted = each.is_admitted || (each.is_listed && is_quorum_ruled_out);
     if (!each.is_admitted && !std::exchange(has_asked_for_force_, true))
       LOG(kWarn,
           "cluster: a server from before the restore has no quorum, but the others may have one; "

@@ -59,7 +59,6 @@ class RestoreGuard final : store::StandingListener, port::Alarm {
   std::vector<Candidate> candidates_;
   bool has_seen_quorum_;
   bool is_in_use_;
-  bool is_quorum_ruled_out_ = false;
   bool has_asked_for_force_ = false;
   bool is_probing_ = false;
   const Mono started_;

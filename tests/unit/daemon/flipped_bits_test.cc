@@ -37,6 +37,10 @@ struct FlippedBitsTest : ::testing::Test {
         cluster.get(server(), join({kClaims, "/data-db-0"}), {"spec", "volumeName"});
     ASSERT_GT(name.size(), 2u);
     volume = "/api/v1/persistentvolumes/" + name.substr(1, name.size() - 2);
+    claim_file =
+        join({server().config.data_dir, "/storage/", name.substr(1, name.size() - 2), "/rows"});
+    ASSERT_TRUE(disk().make_directories(claim_file.substr(0, claim_file.rfind('/')), 0700));
+    ASSERT_TRUE(disk().write_file(claim_file, "precious", 0600));
     server().send_stop_signal();
     ASSERT_TRUE(cluster.world.run_until([&] { return !server().is_running(); }, seconds(10)));
     for (const char* file : {"/state.db", "/log/0", "/log/1", "/log/2", "/log/3"})
@@ -111,6 +115,7 @@ struct FlippedBitsTest : ::testing::Test {
       cluster.world.run_for(seconds(1));
       if (while_running) flip(bit);
       if (!expect_volume_is_bound(bit)) ++refusals;
+      ASSERT_TRUE(disk().stat(claim_file)) << "byte " << bit.at;
     }
     EXPECT_GT(all.size(), 40u);
     EXPECT_LE(refusals, 6u) << "only the schema and the metadata cannot be rebuilt";
@@ -118,6 +123,7 @@ struct FlippedBitsTest : ::testing::Test {
 
   SimulatedCluster cluster;
   std::string volume;
+  std::string claim_file;
   std::vector<std::pair<std::string, std::string>> files;  // of the store
 };
 

@@ -110,22 +110,24 @@ TEST_F(RestoreTest, ServersThatBootOneAfterTheOtherAreNotFenced) {
   EXPECT_EQ(running_servers(), 3u);
 }
 
-TEST_F(RestoreTest, FormerServersAreFencedOnlyIfNoQuorumCanRemain) {
+TEST_F(RestoreTest, AServerThatIsOnlyCutOffIsNotFenced) {
   SimulatedDevice& spare = unplugged_spare();
-  const auto cut = [&](SimulatedDevice& a, SimulatedDevice& b, bool is_cut) {
-    cluster.world.net().cut(a.machine().number(), b.machine().number(), is_cut);
-  };
-  cut(cluster[0], cluster[1], true);
-  cut(cluster[0], cluster[2], true);
-  cut(cluster[0], spare, false);
+  cut_off(cluster[0], true);
+  cluster.world.net().cut(cluster[0].machine().number(), spare.machine().number(), false);
   cluster.world.run_for(minutes(2));
   EXPECT_EQ(running_servers(), 3u);
+}
+
+TEST_F(RestoreTest, AFormerServerIsFencedIfNoQuorumCanRemain) {
+  ASSERT_NO_FATAL_FAILURE(cluster.form(3));
+  back_up();
+  cluster[0].kill();
   cluster[2].cut_power();
-  cut(cluster[1], spare, false);
+  restore_on(cluster[0]);
+  cluster[0].start();
   cluster.world.run_for(minutes(2));
-  EXPECT_TRUE(contains(cluster[0].failure(), "former member"));
   EXPECT_TRUE(contains(cluster[1].failure(), "former member"));
-  EXPECT_EQ(cluster.await_health(spare), "");
+  EXPECT_EQ(cluster.await_health(cluster[0]), "");
 }
 
 // They dial its address, where they expect their former member.
