@@ -36,15 +36,17 @@ bool KeptHome::has_data(const KeptRecord& record) const {
          is_plain_directory(*tree, record.path());
 }
 
+bool is_private_name(std::string_view name) {
+  return name == "transfer" || name.starts_with("copy-pvc-") ||
+         (name.starts_with("kept-") && is_kept_id(name.substr(0, name.find('.')).substr(5)));
+}
+
 bool is_private_entry(port::Tree& home, std::string_view path) {
-  const auto is_own = [](std::string_view name) {
-    return name == "transfer" || name.starts_with("copy-") || name.starts_with("kept-");
-  };
   const std::vector<std::string_view> names = split(path, '/');
   if (names[0] != kPrivateDirectory) return false;
-  if (names.size() > 1) return is_own(names[1]);
+  if (names.size() > 1) return is_private_name(names[1]);
   const Result<port::Tree::Page> page = home.list_after(std::string(path), {}, 64 * 1024);
-  return page && std::ranges::all_of(page->names, is_own);
+  return page && std::ranges::all_of(page->names, is_private_name);
 }
 
 bool is_kept_id(std::string_view text) {

@@ -53,6 +53,7 @@ struct KeptHome {
 
 bool is_kept_id(std::string_view text);
 // Whether this path in HOME is Coracle's own. An application may use the directory's name too.
+bool is_private_name(std::string_view name);  // in that directory
 bool is_private_entry(port::Tree& home, std::string_view path);
 
 class KeptStore final : public SpareSpace {

@@ -62,6 +62,23 @@ Result<> merge_lost_and_found(port::Tree& home, const std::string& source) {
   });
 }
 
+// An application may keep files of its own in a directory with the name of Coracle's.
+Result<> move_beside_private_entries(port::Tree& home,
+                                     const std::string& from_root,
+                                     const std::string& to_root) {
+  const std::string from = join({from_root, "/", node::kPrivateDirectory});
+  const std::string to = join({to_root, "/", node::kPrivateDirectory});
+  const Result<port::FileStat> found = home.stat(from);
+  if (!found || found->type != port::FileType::kDirectory) return {};
+  return node::for_each_name(home, from, [&](const std::string& name) -> Result<bool> {
+    if (node::is_private_name(name)) return true;
+    TRY(home.make_directory(to, 0700));
+    TRY(copy_directory_metadata(home, from, to));
+    TRY(home.rename(join({from, "/", name}), join({to, "/", name})));
+    return true;
+  });
+}
+
 }  // namespace
 
 Result<InstallMethod> install_method(port::Disk& disk, const std::string& claim) {
@@ -141,11 +158,12 @@ Result<> Staging::unwrap(const std::string& folder) {
 }
 
 Result<> Staging::seal(const std::string& source) {
-  if (method_ == InstallMethod::kInPlace &&
-      TRY(open_home())->stat(join({copy_, "/", node::kPrivateDirectory})))
-    return fail(Code::kBadRequest, join({"the archive has the entry ", node::kPrivateDirectory,
-                                         ", which is reserved at the top of a mounted volume; "
-                                         "import it into a local-path claim"}));
+  const Result<port::FileStat> reserved =
+      TRY(open_home())->stat(join({copy_, "/", node::kPrivateDirectory}));
+  if (method_ == InstallMethod::kInPlace && reserved &&
+      reserved->type != port::FileType::kDirectory)
+    return fail(Code::kBadRequest, join({"only a directory can be named ", node::kPrivateDirectory,
+                                         " at the top of a mounted volume"}));
   TRY(disk_.sync_file_system(home_));
   return write_small_file(*TRY(open_home()), copy_ + ".sealed", source);
 }
@@ -185,10 +203,12 @@ Result<> Staging::install_in_place(port::Tree& home, const std::string& source) 
     TRY(copy_directory_metadata(home, claim_, replaced()));
     TRY(disk_.sync_file_system(home_));
     TRY(move_entries(home, claim_, replaced(), is_claim_data));
+    TRY(move_beside_private_entries(home, claim_, replaced()));
     TRY(disk_.sync_file_system(home_));
     TRY(write_small_file(home, emptied, std::to_string(TRY(home.stat(source)).modified.ns)));
   }
   TRY(move_entries(home, source, claim_, is_claim_data));
+  TRY(move_beside_private_entries(home, source, claim_));
   TRY(merge_lost_and_found(home, source));
   TRY(copy_directory_metadata(home, source, claim_));
   if (const auto modified = parse_signed(TRY(read_small_file(home, emptied))))

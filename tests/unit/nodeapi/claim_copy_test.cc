@@ -247,6 +247,19 @@ TEST_F(ClaimCopy, AMountPointIsReplacedInPlaceThroughAnyPowerCut) {
   }
 }
 
+TEST_F(ClaimCopy, AnApplicationsFilesBesideCoraclesOwnAreReplacedInPlace) {
+  put(".coracle/settings", "new");
+  ASSERT_TRUE(target.make_directories("/usb/.coracle") &&
+              target.write_file("/usb/.coracle/settings", "old", 0600));
+  Staging staging(target, "/usb", "01", InstallMethod::kInPlace);
+  node::StringSource bytes(archive());
+  node::SpaceGuard space(target, "/", {});
+  ASSERT_TRUE(staging.prepare() && node::unpack_volume(bytes, **staging.open_copy(), space));
+  ASSERT_TRUE(staging.seal() && staging.install());
+  EXPECT_EQ(*target.read_file("/usb/.coracle/settings"), "new");
+  EXPECT_EQ(*target.read_file(join({"/usb/", staging.replaced(), "/.coracle/settings"})), "old");
+}
+
 TEST_F(ClaimCopy, APodCannotLeadAnImportOutOfItsClaim) {
   ASSERT_TRUE(target.make_directories("/usb/.coracle") && target.make_directories("/etc/01"));
   ASSERT_TRUE(target.write_file("/etc/key", "k", 0600));
