@@ -22,16 +22,17 @@ uint64_t weight_of(const Backup& backup) {
 // from a disk that is no longer mounted. The state may well shrink.
 std::vector<bool> find_shrinking(std::span<const Backup> backups) {
   std::vector<bool> is_larger(backups.size());
-  std::array<uint64_t, 2> largest =
-      {};  // of all later backups, and of those from a disk of its own
+  std::array<uint64_t, kMountDepthMax + 1> largest =
+      {};  // of the later ones with at least that depth
   bool are_later_empty = true;
   for (size_t i = backups.size(); i-- > 0 && backups[i].series != kStateSeries;) {
     const Backup& backup = backups[i];
+    const auto depth = static_cast<size_t>(backup.mount_depth);
     const bool is_last_with_data = are_later_empty && backup.is_in_repository() && backup.bytes > 0;
     is_larger[i] = i + 1 < backups.size() && !backup.may_shrink &&
-                   (weight_of(backup) > 2 * largest[backup.has_own_disk] || is_last_with_data);
-    for (size_t kind = 0; kind <= backup.has_own_disk; ++kind)
-      largest[kind] = std::max(largest[kind], weight_of(backup));
+                   (weight_of(backup) > 2 * largest[depth] || is_last_with_data);
+    for (size_t each = 0; each <= depth; ++each)
+      largest[each] = std::max(largest[each], weight_of(backup));
     are_later_empty = are_later_empty && backup.bytes == 0;
   }
   return is_larger;
@@ -82,11 +83,13 @@ const Backup* last_before_shrinking(std::span<const Backup> backups) {
 }
 
 std::string_view shrinking_cause(const Backup& later, const Backup& earlier) {
-  return earlier.has_own_disk && !later.has_own_disk ? "is not from the mounted disk of"
-                                                     : "is much smaller than";
+  return later.mount_depth < earlier.mount_depth ? "is not from the mounted disk of"
+                                                 : "is much smaller than";
 }
 
-std::vector<Backup> expired_backups(std::span<const Backup> backups, const Retention& retention) {
+namespace {
+
+std::vector<Backup> expired_in_order(std::span<const Backup> backups, const Retention& retention) {
   constexpr int64_t kDaysFromMonday = 3;  // of 1970-01-01
   std::vector<Backup> expired;
   if (retention.last == 0) return expired;
@@ -108,16 +111,34 @@ std::vector<Backup> expired_backups(std::span<const Backup> backups, const Reten
   return expired;
 }
 
+}  // namespace
+
+// Only clocks put encrypted parts behind a backup in a repository, so that alone lets none expire.
+std::vector<Backup> expired_backups(std::span<const Backup> backups, const Retention& retention) {
+  std::vector<Backup> expired = expired_in_order(backups, retention);
+  const auto is_parts = [](const Backup& each) { return !each.is_in_repository(); };
+  if (std::ranges::is_partitioned(backups, is_parts)) return expired;
+  std::vector<Backup> by_format;
+  std::ranges::copy_if(backups, std::back_inserter(by_format), is_parts);
+  std::ranges::remove_copy_if(backups, std::back_inserter(by_format), is_parts);
+  by_format = expired_in_order(by_format, retention);
+  std::erase_if(expired, [&](const Backup& each) {
+    return std::ranges::count(by_format, each.id, &Backup::id) == 0;
+  });
+  return expired;
+}
+
 Result<Backup> default_backup(std::span<const Backup> backups) {
   const Backup& newest = backups.back();
-  if (newest.series == kStateSeries) return newest;
   const Backup* doubt = last_before_shrinking(backups);
   std::string cause =
       doubt != nullptr ? join({shrinking_cause(newest, *doubt), " an earlier one"}) : "";
   for (size_t i = backups.size(); doubt == nullptr && i-- > 0;) {
-    if (backups[i].owner == newest.owner) continue;
-    doubt = &backups[i];
-    cause = "was taken after the claim or its cluster was created again";
+    if (backups[i].is_in_repository() && !newest.is_in_repository())
+      cause = "was written by release 0.2.0, and is the newest only if the clocks were right";
+    else if (backups[i].owner != newest.owner && newest.series != kStateSeries)
+      cause = "was taken after the claim or its cluster was created again";
+    if (!cause.empty()) doubt = &backups[i];
   }
   if (doubt == nullptr) return newest;
   return fail(Code::kConflict,

@@ -28,6 +28,8 @@ inline constexpr std::string_view kRevocationsFile = "revocations";
 // backups of its predecessor.
 uint64_t backup_owner(uint64_t cluster, std::string_view uid);
 
+inline constexpr uint64_t kMountDepthMax = 31;
+
 struct Backup {
   std::string series;
   std::string path;  // of its snapshot or its head, in the store
@@ -44,8 +46,8 @@ struct Backup {
   uint64_t entries = 0;
   Id snapshot = {};
   Id tree = {};
-  bool has_own_disk = false;  // The claim was on a mounted disk of its own.
-  bool may_shrink = false;    // The operator has accepted that later ones are much smaller.
+  uint64_t mount_depth = 0;  // of a `local` or hostPath volume; see repository/mounts.h
+  bool may_shrink = false;   // The operator has accepted that later ones are much smaller.
 
   bool is_in_repository() const { return generation > 0; }
 };

@@ -59,6 +59,22 @@ class SnapshotFile final : public node::ByteSource {
   uint64_t offset_ = 0;
 };
 
+class LeasedSource final : public node::ByteSource {
+ public:
+  LeasedSource(std::unique_ptr<node::ByteSource> content, ReaderLease& lease)
+      : content_(std::move(content)),
+        lease_(lease) {}
+
+  Result<size_t> read(char* out, size_t bytes) override {
+    lease_.renew();
+    return content_->read(out, bytes);
+  }
+
+ private:
+  const std::unique_ptr<node::ByteSource> content_;
+  ReaderLease& lease_;
+};
+
 // Subdirectories wait on a stack until their parent's other entries are done, so only one tree is
 // open however deep they go.
 class SnapshotArchive final : public TarStream {
@@ -123,18 +139,10 @@ class SnapshotArchive final : public TarStream {
 
 }  // namespace
 
-BackupReader::~BackupReader() {
-  if (!reader_file_.empty()) static_cast<void>(catalog_.context().store.remove(reader_file_));
-}
-
 void BackupReader::hold_retention() {
-  Id name;
-  catalog_.context().job.random().fill(name.bytes.data(), name.bytes.size());
-  const Catalog::Generation& generation =
+  Catalog::Generation& generation =
       backup_.is_in_repository() ? catalog_.generation_of(backup_) : catalog_.current();
-  const std::string path = generation.repository.path_of(kReaderFolder, name);
-  if (generation.exists && catalog_.context().store.put_small(path, backup_.id + "\n"))
-    reader_file_ = path;
+  if (generation.exists) lease_.emplace(generation.repository);
 }
 
 Result<> BackupReader::load_index() {
@@ -173,6 +181,12 @@ Result<std::unique_ptr<node::ByteSource>> BackupReader::open_file(std::string_vi
 }
 
 Result<std::unique_ptr<node::ByteSource>> BackupReader::open() {
+  std::unique_ptr<node::ByteSource> content = TRY(open_content());
+  if (lease_) content = std::make_unique<LeasedSource>(std::move(content), *lease_);
+  return content;
+}
+
+Result<std::unique_ptr<node::ByteSource>> BackupReader::open_content() {
   if (!backup_.is_in_repository()) {
     auto parts = std::make_unique<PartsReader>(catalog_.context().store);
     TRY(parts->open(backup_.path, catalog_.vault()));

@@ -4,15 +4,13 @@
 
 #include "backup/api/catalog.h"
 #include "backup/repository/blob_reader.h"
+#include "backup/repository/reader_lease.h"
 
 namespace coracle::backup {
 
 class BackupReader {
  public:
   BackupReader(Catalog& catalog, Backup backup) : catalog_(catalog), backup_(std::move(backup)) {}
-  ~BackupReader();
-  BackupReader(const BackupReader&) = delete;
-  BackupReader& operator=(const BackupReader&) = delete;
 
   // Puts off retention until this is destroyed, if the repository can be written.
   void hold_retention();
@@ -25,6 +23,7 @@ class BackupReader {
   void mark_damage();
 
  private:
+  Result<std::unique_ptr<node::ByteSource>> open_content();
   Result<> load_index();
   Result<TreeReader*> find_node(std::string_view path, TreeNode& found);
   Result<std::unique_ptr<node::ByteSource>> open_file(std::string_view name);
@@ -32,7 +31,7 @@ class BackupReader {
   Catalog& catalog_;
   const Backup backup_;
   Index* index_ = nullptr;
-  std::string reader_file_;
+  std::optional<ReaderLease> lease_;
   std::optional<BlobReader> blobs_;
 };
 

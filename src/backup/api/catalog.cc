@@ -18,20 +18,21 @@ constexpr std::string_view kSupersededFile = "superseded";
 
 Backup Catalog::take(Generation& generation, const Id& id, const Snapshot& snapshot) {
   generation.last_number = std::max(generation.last_number, snapshot.number);
-  return backups_.emplace_back(Backup{.series = snapshot.path,
-                                      .path = generation.repository.path_of(kSnapshotFolder, id),
-                                      .id = id.short_text(),
-                                      .time = snapshot.time,
-                                      .owner = backup_owner(snapshot.cluster, snapshot.uid),
-                                      .cluster = snapshot.cluster,
-                                      .key = generation.key,
-                                      .generation = generation.number,
-                                      .number = snapshot.number,
-                                      .bytes = snapshot.bytes,
-                                      .entries = snapshot.entries,
-                                      .snapshot = id,
-                                      .tree = snapshot.tree,
-                                      .has_own_disk = snapshot.own_disk != 0});
+  return backups_.emplace_back(
+      Backup{.series = snapshot.path,
+             .path = generation.repository.path_of(kSnapshotFolder, id),
+             .id = id.short_text(),
+             .time = snapshot.time,
+             .owner = backup_owner(snapshot.cluster, snapshot.uid),
+             .cluster = snapshot.cluster,
+             .key = generation.key,
+             .generation = generation.number,
+             .number = snapshot.number,
+             .bytes = snapshot.bytes,
+             .entries = snapshot.entries,
+             .snapshot = id,
+             .tree = snapshot.tree,
+             .mount_depth = std::min(snapshot.mount_depth, kMountDepthMax)});
 }
 
 Result<> Catalog::load_generation(Generation& generation, std::span<const Id> known) {

@@ -12,12 +12,10 @@ std::optional<Wall> Schedule::next(Wall last) const {
   return interval > Duration() ? std::optional(last + interval) : std::nullopt;
 }
 
-std::string named_directory(const api::Object& volume) {
-  json::Tree tree;
-  const json::Node root = volume.parse(tree);
-  const json::Node spec = root["spec"];
+std::string named_directory(json::Node volume) {
+  const json::Node spec = volume["spec"];
   return std::string(
-      api::is_movable(root) ? "" : spec[spec["local"] ? "local" : "hostPath"]["path"].string());
+      api::is_movable(volume) ? "" : spec[spec["local"] ? "local" : "hostPath"]["path"].string());
 }
 
 Result<Schedule> claim_schedule(json::Node claim, Duration default_interval) {

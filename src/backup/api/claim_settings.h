@@ -24,7 +24,7 @@ struct Schedule {
 };
 
 // The path of a `local` or hostPath volume that an administrator has made, or else empty.
-std::string named_directory(const api::Object& volume);
+std::string named_directory(json::Node volume);
 
 // Errors name the annotation.
 Result<Schedule> claim_schedule(json::Node claim, Duration default_interval);

@@ -17,11 +17,11 @@ namespace coracle::backup {
 inline constexpr std::string_view kBackupRequest = "backup";
 inline constexpr std::string_view kArchiveRequest = "archive";
 inline constexpr std::string_view kExportErrorRequest = "export-error";
-inline constexpr std::string_view kDiskRequest = "disk";
+inline constexpr std::string_view kMountDepthRequest = "mount-depth";
 
 enum class Step : uint8_t {
   // The longest freeze in milliseconds, and the names of the volumes. The result has, for each, the
-  // root tree of its last backup, or zeros, and 1 if it is on a mounted disk of its own.
+  // root tree of its last backup, or zeros, and one byte with Backup::mount_depth.
   kOpen,
   // For each volume, 1 if the repository has all of that tree. The node reads the files while the
   // Pods run.

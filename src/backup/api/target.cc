@@ -3,6 +3,7 @@
 
 #include "api/quantity.h"
 #include "backup/repository/directory_store.h"
+#include "backup/repository/mounts.h"
 #include "cluster/join/bootstrap_token.h"
 
 namespace coracle::backup {
@@ -117,8 +118,11 @@ Result<std::unique_ptr<ObjectStore>> open_store(const Target& target, const Stor
   }
   // An open directory keeps its disk mounted, so the check comes second.
   Result<std::unique_ptr<port::Tree>> tree = context.disk.tree(target.directory);
-  if (!context.data_directory.empty())
+  if (!context.data_directory.empty()) {
     TRY(check_disk_is_mounted(context.disk, target.directory, context.data_directory));
+    TRY(check_disk_is_still_mounted(context.disk, target.directory,
+                                    cache_directory(context.data_directory) + "/mount"));
+  }
   std::unique_ptr<port::Tree> opened = TRY(std::move(tree));
   return std::unique_ptr<ObjectStore>(std::make_unique<DirectoryStore>(
       context.disk, std::move(opened), target.directory, context.job, context.now, rate));

@@ -110,6 +110,7 @@ Result<> BackupWriter::start_round() {
   Target target = TRY(
       read_target(server.store, settings_, static_cast<size_t>(server.config.backup_retention)));
   timetable_.begin_round();
+  if (parts_.requests.has_deletion()) memory_.snapshots.clear();
   RoundJob::Owner& owner = *this;
   round_.emplace(server, parts_.nodes, owner).start(std::move(target), std::exchange(memory_, {}));
   timer_->arm(now() + kProgressInterval);
@@ -152,8 +153,7 @@ std::optional<Task> BackupWriter::next_task(bool is_urgent) {
     std::string series = requests.first_wanted_claim();
     if (series.empty()) series = timetable_.first_due_claim(now());
     if (series.empty()) return std::nullopt;
-    Result<Task> task = claim_task(parts_.server.store, series, parts_.node_name,
-                                   settings_.secret.empty() ? settings_.directory : "");
+    Result<Task> task = claim_task(parts_.server.store, series, parts_.node_name);
     note_start(series);
     if (!task) {
       on_task_done({series, std::move(task).error()});

@@ -2,6 +2,7 @@
 #include "backup/controller/claim_backup.h"
 
 #include "backup/api/claim_settings.h"
+#include "backup/repository/mounts.h"
 #include "nodeapi/volume/sync_wire.h"
 
 namespace coracle::backup {
@@ -64,7 +65,7 @@ class ClaimBackup {
  private:
   struct Claim {
     Id last_tree;
-    bool has_own_disk = false;
+    uint8_t mount_depth = 0;
     std::optional<SnapshotWriter::Totals> last_totals;
     Id tree;
     uint64_t uploaded_bytes = 0;
@@ -102,7 +103,7 @@ Result<> ClaimBackup::scan() {
   for (Claim& claim : claims_) {
     const std::string_view opened = std::string_view(trees).substr(flags.size() * (sizeof(Id) + 1));
     claim.last_tree = Id::from_raw(opened);
-    claim.has_own_disk = opened[sizeof(Id)] != 0;
+    claim.mount_depth = static_cast<uint8_t>(opened[sizeof(Id)]);
     if (claim.last_tree) claim.last_totals = TRY(writer_.check_tree(claim.last_tree));
     flags += claim.last_totals ? '\1' : '\0';
   }
@@ -199,6 +200,11 @@ Result<> ClaimBackup::transfer_all() {
 }
 
 Result<> ClaimBackup::upload_instant() {
+  const std::string place = context_.store.url_of({});
+  for (const TaskClaim& claim : task_.claims) {
+    if (task_.is_own_node && place.starts_with('/'))
+      TRY(check_repository_is_outside(context_.scratch.disk, place, claim.directory));
+  }
   TRY(scan());
   TRY(transfer_all());
   time_ = unix_time(context_.store.now().seconds());
@@ -223,7 +229,7 @@ std::vector<TaskResult> ClaimBackup::run() {
     Result<Backup> backup =
         uploaded ? writer_.write({named.series, named.uid, claim.tree, time_,
                                   claim.tree == claim.last_tree ? claim.last_totals : std::nullopt,
-                                  claim.has_own_disk})
+                                  claim.mount_depth})
                  : uploaded.error();
     flags += backup ? '\1' : '\0';
     const bool was_costly = !backup && !is_transient(backup.error()) &&

@@ -70,22 +70,13 @@ Result<api::ObjectRef> node_of(const api::State& state,
   return found;
 }
 
-// A restore of a claim that holds the repository would take all backups back to that time.
-Result<> add_claim(Task& task,
-                   const api::Object& claim,
-                   const api::Object& volume,
-                   std::string_view repository) {
-  std::string path = named_directory(volume);
-  if (!path.empty() && !path.ends_with('/')) path += '/';
-  if (task.is_own_node && !path.empty() && !repository.empty() &&
-      join({repository, "/"}).starts_with(path))
-    return fail(Code::kConflict, join({"backup-repository is inside its volume, ", path,
-                                       "; keep the backups on another disk"}));
+Result<> add_claim(Task& task, const api::Object& claim, const api::Object& volume) {
   json::Tree tree;
+  json::Tree volume_tree;
   if (const std::optional<Duration> limit = TRY(claim_freeze_limit(claim.parse(tree))))
     task.freeze_limit = std::min(task.freeze_limit.value_or(*limit), *limit);
   task.claims.push_back({claim_series(claim.ns(), claim.name()), std::string(claim.uid()),
-                         std::string(volume.name())});
+                         std::string(volume.name()), named_directory(volume.parse(volume_tree))});
   return {};
 }
 
@@ -155,8 +146,7 @@ api::ObjectRef claim_of_series(const api::State& state, std::string_view series)
 // A claim that cannot join is left for a task of its own, which names the cause.
 Result<Task> claim_task(const api::State& state,
                         std::string_view series,
-                        std::string_view own_node,
-                        std::string_view repository) {
+                        std::string_view own_node) {
   std::vector<api::ObjectRef> claims{claim_of_series(state, series)};
   if (!claims[0]) return fail(Code::kNotFound, "it does not exist");
   const api::ObjectRef volume = TRY(readable_volume(state, *claims[0]));
@@ -164,7 +154,7 @@ Result<Task> claim_task(const api::State& state,
   Task task{.kind = Task::Kind::kClaims,
             .node = std::string(node->name()),
             .is_own_node = node->name() == own_node};
-  TRY(add_claim(task, *claims[0], *volume, repository));
+  TRY(add_claim(task, *claims[0], *volume));
   for (size_t next = 0; next < claims.size(); ++next) {
     std::vector<std::string> names;
     for_each_user(state, *claims[next], [&](json::Node pod) {
@@ -175,9 +165,9 @@ Result<Task> claim_task(const api::State& state,
       const auto is_same = [&](const api::ObjectRef& each) { return each->name() == name; };
       if (!other || !is_labelled(*other) || std::ranges::any_of(claims, is_same)) continue;
       const Result<api::ObjectRef> its_volume = readable_volume(state, *other);
-      if (its_volume && is_on_node(**its_volume, node) &&
-          add_claim(task, *other, **its_volume, repository))
-        claims.push_back(other);
+      if (!its_volume || !is_on_node(**its_volume, node)) continue;
+      TRY(add_claim(task, *other, **its_volume).with(join({"claim ", name, " of the same Pod"})));
+      claims.push_back(other);
     }
     if (claims.size() > kVolumesPerSessionMax)
       return fail(Code::kTooLarge,

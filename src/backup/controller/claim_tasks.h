@@ -26,10 +26,8 @@ bool changes_labelled_claims(const api::Change& change);
 api::ObjectRef claim_of_series(const api::State& state, std::string_view series);
 
 // The task for this claim and for the labelled ones that share a Pod with it, also through others.
-// `repository` is the directory on `own_node` that takes the backups, or is empty.
 Result<Task> claim_task(const api::State& state,
                         std::string_view series,
-                        std::string_view own_node,
-                        std::string_view repository);
+                        std::string_view own_node);
 
 }  // namespace coracle::backup

@@ -5,6 +5,7 @@
 #include "backup/controller/task.h"
 #include "backup/parts/backup_objects.h"
 #include "backup/repository/prune.h"
+#include "backup/repository/reader_lease.h"
 #include "backup/repository/sample.h"
 #include "base/log.h"
 
@@ -37,6 +38,7 @@ class Housekeeper {
  private:
   Result<> expire(const Backup& newest);
   Result<> sample();
+  Result<> remove_orphans(std::span<const ObjectEntry> orphans);
   Result<> check_json_files();
   Result<bool> has_readers(Repository& repository);
   Result<> clean_cache();
@@ -56,6 +58,7 @@ class Housekeeper {
   Catalog::Generation& current_;
   std::vector<Backup> removed_;
   std::map<std::string, bool> has_readers_;  // by the URL of a repository
+  bool is_index_incomplete_ = false;
   HousekeepingReport report_;
 };
 
@@ -70,15 +73,11 @@ void Housekeeper::note(Result<> outcome, std::string_view what) {
     report_.problem = message;
 }
 
-// The file of a command that was killed counts for a day.
 Result<bool> Housekeeper::has_readers(Repository& repository) {
-  if (const auto known = has_readers_.find(repository.url()); known != has_readers_.end())
-    return known->second;
-  std::vector<Id> old;
-  const size_t count = TRY(repository.list(kReaderFolder, &old)).size();
-  for (const Id& id : old)
-    static_cast<void>(repository.remove(kReaderFolder, id));
-  return has_readers_[repository.url()] = count > old.size();
+  const auto known = has_readers_.find(repository.url());
+  return known != has_readers_.end()
+             ? known->second
+             : (has_readers_[repository.url()] = TRY(ReaderLease::is_any_held(repository)));
 }
 
 Result<> Housekeeper::expire(const Backup& newest) {
@@ -115,13 +114,38 @@ Result<> Housekeeper::expire(const Backup& newest) {
 }
 
 Result<> Housekeeper::sample() {
-  SampleOptions sample{catalog_.context().job.random().next(), options_.uploaded_bytes,
-                       options_.is_metered};
-  if (may_delete()) sample.removes_orphans_after = kUnusedDataAge;
-  if (frees_leftovers()) sample.removes_orphans_after = Duration();
-  Result<> checked = check_sample(current_.repository, index_, sample);
+  std::vector<ObjectEntry> orphans;
+  Result<> checked = check_sample(current_.repository, index_,
+                                  {catalog_.context().job.random().next(), options_.uploaded_bytes,
+                                   options_.is_metered, &orphans});
   report_.has_found_damage = !checked && checked.error().code == Code::kCorrupt;
-  return checked;
+  return checked ? remove_orphans(orphans) : checked;
+}
+
+// That no index file lists a pack does not prove that no backup needs it.
+Result<> Housekeeper::remove_orphans(std::span<const ObjectEntry> orphans) {
+  Repository& repository = current_.repository;
+  if (orphans.empty() || !options_.has_listed_snapshots || !index_.damage().empty() ||
+      !catalog_.damage().empty())
+    return {};
+  is_index_incomplete_ = !TRY(is_index_complete(repository, index_, current_.snapshots));
+  if (is_index_incomplete_) {
+    report_.warnings.emplace_back("", join({"the index of ", repository.url(),
+                                            " lacks data of earlier backups; ", kIndexRemedy}));
+    return {};
+  }
+  // Another program may have written an index file since this round began.
+  const auto is_loaded = [this](const Id& file) {
+    return std::ranges::count(index_.files(), file, &IndexFile::id) > 0;
+  };
+  if (!std::ranges::all_of(TRY(repository.list(kIndexFolder)), is_loaded)) return {};
+  TRY(repository.check_unlocked(Repository::Locks::kAny));
+  ObjectStore& store = repository.store();
+  for (const ObjectEntry& orphan : orphans) {
+    const bool is_old = store.now() - orphan.modified.value_or(store.now()) >= kUnusedDataAge;
+    if ((frees_leftovers() || (may_delete() && is_old)) && !store.remove(orphan.path)) break;
+  }
+  return {};
 }
 
 // Behind the uplink it checks a piece of one file, and the files that a command has found damaged.
@@ -206,7 +230,7 @@ Result<> Housekeeper::prune_current() {
                       (is_small && (!trees.empty() || TRY(index_.count_damaged_packs()) > 0));
   options.frees_space = !options_.deleted.empty() || frees_leftovers() ||
                         (may_delete() && is_due && options_.has_listed_snapshots);
-  if (options.frees_space && TRY(has_readers(current_.repository))) return {};
+  options.may_repack = !options.frees_space || !TRY(has_readers(current_.repository));
   options.removed_trees = trees;
   const Result<uint64_t> freed = prune(current_.repository, index_, current_.snapshots, options);
   report_.may_not_delete = !freed && freed.error().code == Code::kForbidden;
@@ -248,7 +272,7 @@ HousekeepingReport Housekeeper::run() {
   note(check_json_files(), "cannot check the repository's index");
   note(warn_of_damage(), "cannot read the index");
   note(clean_cache(), "cannot clean the cache of backups");
-  if (!report_.has_found_damage) note(prune_current(), kNotRemoved);
+  if (!report_.has_found_damage && !is_index_incomplete_) note(prune_current(), kNotRemoved);
   for (Catalog::Generation& generation : catalog_.generations()) {
     if (&generation != &current_) note(tidy_former(generation), kNotRemoved);
   }

@@ -41,6 +41,11 @@ bool Requests::has_work() const {
       requests_, [](const Request& each) { return !each.waiting.empty() || each.deletion; });
 }
 
+bool Requests::has_deletion() const {
+  return std::ranges::any_of(requests_,
+                             [](const Request& each) { return each.deletion.has_value(); });
+}
+
 bool Requests::wants(const std::string& series) const {
   return std::ranges::any_of(requests_,
                              [&](const Request& each) { return each.waiting.contains(series); });

@@ -30,6 +30,7 @@ class Requests {
   void refuse(uint64_t token, const Error& error);
 
   bool has_work() const;  // that has not begun
+  bool has_deletion() const;
   bool wants(const std::string& series) const;
   std::string first_wanted_claim() const;  // empty: none
   std::optional<Task> take_deletion();

@@ -85,7 +85,7 @@ Result<Backup> SnapshotWriter::write(const NewBackup& backup) {
                                    .uid = backup.uid,
                                    .bytes = totals->bytes,
                                    .entries = totals->entries,
-                                   .own_disk = backup.has_own_disk}));
+                                   .mount_depth = backup.mount_depth}));
   if (Result<> checked = check_nothing_was_pruned(); !checked) {
     static_cast<void>(catalog_.remove(added));
     return std::move(checked).error();

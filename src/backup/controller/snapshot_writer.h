@@ -36,7 +36,7 @@ class SnapshotWriter {
     Id tree;
     Wall time;
     std::optional<Totals> known = {};
-    bool has_own_disk = false;
+    uint64_t mount_depth = 0;
   };
   Result<Backup> write(const NewBackup& backup);
 

@@ -15,6 +15,7 @@ struct TaskClaim {
   std::string series;
   std::string uid;
   std::string volume;
+  std::string directory = {};  // if an administrator has named it
 };
 
 struct Task {

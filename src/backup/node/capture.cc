@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/node/capture.h"
 
-#include "backup/repository/directory_store.h"
+#include "backup/api/backup.h"
+#include "backup/repository/mounts.h"
 #include "nodeapi/volume/sync_source.h"
 
 namespace coracle::backup {
@@ -64,16 +65,14 @@ Result<> Capture::open(const CapturedVolume& volume, port::Random& random) {
   return {};
 }
 
-// A pass that trusts recent entries is a check for other writers. Where those are to be expected,
-// it compares the content: metadata miss the recent writes of other machines, and stores to a
-// mapped page that is dirty already. Cloning has cleaned all pages.
+// A pass that trusts recent entries is a check for other writers. It compares the content all the
+// same, unless cloning has cleaned all pages: metadata miss the recent writes of other machines,
+// and stores to a mapped page that is dirty already.
 Result<PassResult> Capture::run_passes(PassOptions options, PassClock& clock) {
   PassResult all;
   const bool trusts_recent = options.trusts_recent;
   for (const std::unique_ptr<Claim>& claim : claims_) {
-    const Sharing sharing = claim->files.place().sharing;
-    options.trusts_recent =
-        trusts_recent && (sharing == Sharing::kNobody || claim->files.spool().can_clone());
+    options.trusts_recent = trusts_recent && claim->files.spool().can_clone();
     options.reads_since = claim->reads_since;
     const PassResult result = TRY(run_pass(claim->files, options, clock, buffers_.chunk));
     if (claim->upload) claim->upload->note_pass(result);
@@ -82,13 +81,13 @@ Result<PassResult> Capture::run_passes(PassOptions options, PassClock& clock) {
   return all;
 }
 
-std::string Capture::describe_opened() {
+Result<std::string> Capture::describe_opened() {
   Claim& claim = *claims_.back();
   const ClaimPlace& place = claim.files.place();
-  const bool has_own_disk =
-      place.sharing == Sharing::kHost &&
-      check_disk_is_mounted(options_.scratch.disk, place.path, options_.scratch.directory);
-  return std::string(claim.upload->load_last_backup().raw()) + (has_own_disk ? '\1' : '\0');
+  const uint64_t depth =
+      place.sharing == Sharing::kHost ? TRY(mount_depth(options_.scratch.disk, place.path)) : 0;
+  return std::string(claim.upload->load_last_backup().raw()) +
+         static_cast<char>(std::min(depth, kMountDepthMax));
 }
 
 Result<> Capture::scan(PassClock& clock) {

@@ -39,7 +39,7 @@ class Capture {
 
   // These are for a backup.
   ClaimUpload& upload(size_t index) { return *claims_[index]->upload; }
-  std::string describe_opened();  // the part of the last claim in the result of Step::kOpen
+  Result<std::string> describe_opened();  // the part of the last claim in the result of Step::kOpen
   Result<> scan(PassClock& clock);
 
   // True: that was the instant. Without writers, it fails unless it finds one.

@@ -102,7 +102,7 @@ void CaptureSession::open_next_directory() {
     std::string roots;
     for (const CapturedVolume& place : places) {
       TRY(capture.open(place, clock.random()));
-      if (purpose == Purpose::kBackup) roots += capture.describe_opened();
+      if (purpose == Purpose::kBackup) roots += TRY(capture.describe_opened());
     }
     return roots;
   });

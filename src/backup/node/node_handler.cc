@@ -3,8 +3,9 @@
 
 #include "api/certificate_signers.h"
 #include "api/credential_records.h"
+#include "backup/api/backup.h"
 #include "backup/api/claim_settings.h"
-#include "backup/repository/directory_store.h"
+#include "backup/repository/mounts.h"
 #include "base/log.h"
 #include "cluster/status_answer.h"
 #include "http/syntax.h"
@@ -40,7 +41,7 @@ NodeHandler::~NodeHandler() {
 bool NodeHandler::takes(std::string_view path) const {
   const std::string_view action = action_of(path);
   return action == kBackupRequest || action == kArchiveRequest || action == kExportErrorRequest ||
-         action == kDiskRequest;
+         action == kMountDepthRequest;
 }
 
 void NodeHandler::on_request(http::Request&& request, http::Response& response) {
@@ -62,8 +63,8 @@ Result<> NodeHandler::route(const http::Request& request, http::Response& respon
     response.answer(200, "text/plain", export_error_.first == volume ? export_error_.second : "");
     return {};
   }
-  if (action == kDiskRequest) {
-    check_disk(volume, response);
+  if (action == kMountDepthRequest) {
+    answer_mount_depth(volume, response);
     return {};
   }
   if (action == kArchiveRequest) return begin_export(volume, request.query, response);
@@ -72,16 +73,18 @@ Result<> NodeHandler::route(const http::Request& request, http::Response& respon
   return submitted;
 }
 
-void NodeHandler::check_disk(const std::string& volume, http::Response& response) {
+void NodeHandler::answer_mount_depth(const std::string& volume, http::Response& response) {
   const api::ObjectRef object = host_.view(volume).object;
-  const auto check = [&disk = host_.node.ports.disk, path = object ? named_directory(*object) : "",
-                      data = host_.node.options.data_directory] {
-    return !path.empty() && !check_disk_is_mounted(disk, path, data) ? path : std::string();
+  json::Tree tree;
+  const auto check = [&disk = host_.node.ports.disk,
+                      path = object ? named_directory(object->parse(tree)) : ""] {
+    const Result<uint64_t> depth = path.empty() ? kMountDepthMax : mount_depth(disk, path);
+    return std::to_string(depth ? *depth : 0);
   };
   HttpReply& reply = replies_.emplace_back(*this, response);
   host_.node.ports.volume_queue().submit(
       reply.job, port::make_job(port::IfCancelled::kSkip, check,
-                                [&reply](std::string path) { reply.on_reply(std::move(path)); }));
+                                [&reply](std::string text) { reply.on_reply(std::move(text)); }));
 }
 
 void NodeHandler::HttpReply::on_reply(Result<std::string>&& reply) {

@@ -5,8 +5,7 @@
 //   GET  archive[?id=ID]  a tar stream of one instant, which is aborted if it cannot be completed.
 //                         With an ID, the status 202 says to ask again: the instant takes longer
 //   GET  export-error     why the last export of that volume was aborted
-//   GET  disk             the path of a `local` or hostPath volume that is not on a mounted disk of
-//   its own
+//   GET  mount-depth      that of repository/mounts.h in decimal, for a `local` or hostPath volume
 // Without a session it has no timer, thread or buffer.
 #pragma once
 
@@ -53,7 +52,7 @@ class NodeHandler final : public nodeapi::ClaimContentHandler,
 
   Result<> route(const http::Request& request, http::Response& response);
   Result<> begin_export(const std::string& volume, std::string id, http::Response& response);
-  void check_disk(const std::string& volume, http::Response& response);
+  void answer_mount_depth(const std::string& volume, http::Response& response);
   void on_session_ended() override;
   void on_export_failed(const std::string& volume, const Error& error) override;
   bool is_pod_paused(const std::string& uid) const override;

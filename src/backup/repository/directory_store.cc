@@ -17,25 +17,6 @@ std::string folder_of(std::string_view path) {
 
 }  // namespace
 
-Result<> check_disk_is_mounted(port::Disk& disk,
-                               const std::string& directory,
-                               const std::string& data_directory) {
-  Error unmounted = fail(Code::kConflict, join({directory,
-                                                " is not on a mounted disk of its own; mount "
-                                                "the disk, and create the directory on it"}));
-  const Result<port::FileStat> own = disk.stat(directory);
-  if (!own) return own.error().code == Code::kNotFound ? unmounted : own.error();
-  for (const std::string& other : {std::string("/"), data_directory}) {
-    if (TRY(disk.stat(other)).file_system == own->file_system) return unmounted;
-  }
-  // Mount points often lie in a tmpfs, as in /media or /run, and would be lost at the next boot.
-  // A tmpfs that is mounted at the directory itself was meant.
-  if (TRY(disk.space(directory)).is_in_memory &&
-      TRY(disk.stat(directory + "/..")).file_system == own->file_system)
-    return unmounted;
-  return {};
-}
-
 std::string DirectoryStore::url_of(std::string_view path) const {
   return join({path_, path_.ends_with('/') ? "" : "/", path});
 }

@@ -8,12 +8,6 @@
 
 namespace coracle::backup {
 
-// Fails unless `directory` is on a disk of its own. Otherwise it is most likely the empty mount
-// point of one, and backups would fill the device that they should outlast.
-Result<> check_disk_is_mounted(port::Disk& disk,
-                               const std::string& directory,
-                               const std::string& data_directory);
-
 class DirectoryStore final : public ObjectStore {
  public:
   DirectoryStore(port::Disk& disk,

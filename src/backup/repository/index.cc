@@ -91,9 +91,7 @@ Result<> Index::load() {
     if (!read && read.error().code == Code::kNotFound)
       return fail(Code::kUnavailable, join({repository_.url(), " is being pruned; try again"}));
     if (!read && read.error().code != Code::kCorrupt) return read;
-    if (!read)
-      damage_ = read.error().message +
-                "; run `restic repair index` (before restic 0.16: `rebuild-index`)";
+    if (!read) damage_ = join({read.error().message, "; ", kIndexRemedy});
     if (!read) damaged_files_.push_back(id);
     add_file(file);
   }

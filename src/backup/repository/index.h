@@ -52,6 +52,9 @@ struct IndexFile {
   bool has_duplicates = false;  // An earlier file lists one of its packs too.
 };
 
+inline constexpr std::string_view kIndexRemedy =
+    "run `restic repair index` (before restic 0.16: `rebuild-index`)";
+
 class Index {
  public:
   explicit Index(Repository& repository);

@@ -26,6 +26,7 @@ class Pruner {
         dropped_(repository) {}
 
   Result<> mark(const Id& root, bool is_used);
+  bool lacks_blobs() const { return lacks_blobs_; }
   Result<> choose_packs(const PruneOptions& options);
   void choose_merged_files();
   bool has_work() const { return std::ranges::count(rewrites_, true) > 0; }
@@ -55,12 +56,14 @@ class Pruner {
   BlobReader reader_;
   const uint32_t pack_count_;
   std::vector<bool> rewrites_;  // by index file
+  bool lacks_blobs_ = false;
   IndexFileWriter kept_;
   IndexFileWriter dropped_;  // It is written only to undo the removal of the old index files.
 };
 
 Result<bool> Pruner::mark_blob(BlobType type, const Id& id, bool is_used) {
   std::optional<BlobLocation> location = TRY(index_.find(type, id));
+  lacks_blobs_ = lacks_blobs_ || !location;
   if (!location) return true;  // Reading a missing tree fails; missing data hide nothing.
   if (location->is_used != 0 || (location->was_used != 0 && !is_used)) return false;
   location->is_used = is_used;
@@ -94,7 +97,7 @@ Result<> Pruner::choose_packs(const PruneOptions& options) {
     if (pack.used_bytes > 0) waste += pack.blob_bytes - pack.used_bytes;
   }));
   uint64_t repack_bytes = waste > used / 3 ? std::max(options.repack_bytes, waste / 20) : 0;
-  repack_bytes = std::min(repack_bytes, repository_.store().room() / 2);
+  repack_bytes = options.may_repack ? std::min(repack_bytes, repository_.store().room() / 2) : 0;
   std::vector<uint64_t> freed(rewrites_.size());
   for (const uint32_t share : {8U, 2U}) {  // The emptiest packs come first.
     TRY(update_packs([&](PackInfo& pack) {
@@ -213,6 +216,18 @@ Result<uint64_t> Pruner::remove_packs() {
 }
 
 }  // namespace
+
+Result<bool> is_index_complete(Repository& repository,
+                               Index& index,
+                               std::span<const Id> snapshots) {
+  Pruner pruner(repository, index);
+  for (const Id& snapshot : snapshots) {
+    Result<> marked = pruner.mark(TRY(read_snapshot(repository, snapshot)).tree, true);
+    if (pruner.lacks_blobs()) return false;
+    TRY(std::move(marked));
+  }
+  return true;
+}
 
 Result<uint64_t> prune(Repository& repository,
                        Index& index,

@@ -19,7 +19,12 @@ struct PruneOptions {
   std::vector<Id> removed_trees = {};
   bool has_unfinished_backup = false;
   bool frees_new_packs = false;  // Such a pack goes at once.
+  bool may_repack = true;  // Otherwise the blobs that are used stay where a reader expects them.
 };
+
+// Whether the index has every blob of these snapshots. If not, it has lost a file, and the packs
+// that it does not list may hold their data.
+Result<bool> is_index_complete(Repository& repository, Index& index, std::span<const Id> snapshots);
 
 // `snapshots` are all that the repository has, sorted. Afterwards the index is outdated. It returns
 // the bytes of the removed packs.

@@ -25,10 +25,8 @@ struct RepositoryContext {
 inline constexpr std::string_view kIndexFolder = "index/";
 inline constexpr std::string_view kSnapshotFolder = "snapshots/";
 inline constexpr std::string_view kLockFolder = "locks/";
-// restic ignores these two. The first names the files that new backups must not rely on. The second
-// has a file for each command that is reading a backup.
+// restic ignores this folder. It names the files that new backups must not rely on.
 inline constexpr std::string_view kDamagedFolder = "damaged/";
-inline constexpr std::string_view kReaderFolder = "readers/";
 
 // What is younger and unused may belong to a backup that is under way, or will be continued.
 inline constexpr Duration kUnusedDataAge = minutes(24 * 60);

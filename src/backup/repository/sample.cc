@@ -10,13 +10,13 @@ constexpr uint64_t kSampleBytesMax = 1024 * 1024;
 constexpr uint64_t kSampleShare = 20;  // of what the round has uploaded
 constexpr uint64_t kPacksPerListing = 16;
 constexpr uint64_t kListedPackBytes = 400;
+constexpr size_t kOrphansMax = 4096;
 
 // Compares the packs whose IDs begin with these hexadecimal digits with the index.
 Result<size_t> compare_packs(Repository& repository,
                              Index& index,
                              const std::string& digits,
-                             std::optional<Duration> orphan_age) {
-  bool removes_orphans = orphan_age.has_value();
+                             std::vector<ObjectEntry>* orphans) {
   ObjectStore& store = repository.store();
   const std::string prefix =
       repository.path_of(join({"data/", digits.substr(0, 2), digits.size() < 2 ? "" : "/",
@@ -31,17 +31,7 @@ Result<size_t> compare_packs(Repository& repository,
       if (!is_listed[*number]) TRY(index.mark_damaged(*number));
       return {};
     }
-    if (!removes_orphans || (*orphan_age > Duration() &&
-                             store.now() - object.modified.value_or(store.now()) < *orphan_age))
-      return {};
-    // The listing of the index may have been outdated, so it is made again.
-    const std::vector<Id> files = TRY(repository.list(kIndexFolder));
-    const auto is_loaded = [&](const Id& file) {
-      return std::ranges::count(index.files(), file, &IndexFile::id) > 0;
-    };
-    removes_orphans = std::ranges::all_of(files, is_loaded) &&
-                      repository.check_unlocked(Repository::Locks::kAny) &&
-                      store.remove(object.path);
+    if (orphans != nullptr && orphans->size() < kOrphansMax) orphans->push_back(object);
     return {};
   }));
   size_t missing = 0;
@@ -105,7 +95,7 @@ Result<> check_random_pack(Repository& repository, Index& index, uint64_t bytes)
 }  // namespace
 
 Result<size_t> find_missing_packs(Repository& repository, Index& index) {
-  return compare_packs(repository, index, {}, {});
+  return compare_packs(repository, index, {}, nullptr);
 }
 
 Result<> check_sample(Repository& repository, Index& index, const SampleOptions& options) {
@@ -119,8 +109,7 @@ Result<> check_sample(Repository& repository, Index& index, const SampleOptions&
   for (uint64_t packs = index.pack_count(), turn = options.turn; packs > packs_max;
        packs /= 16, turn /= 16)
     digits += "0123456789abcdef"[turn % 16];
-  TRY(compare_packs(repository, index, digits,
-                    index.damage().empty() ? options.removes_orphans_after : std::nullopt));
+  TRY(compare_packs(repository, index, digits, options.orphans));
   if (TRY(index.count_damaged_packs()) == damaged_before) return {};
   TRY(find_missing_packs(repository, index));  // Whatever removed one pack may have removed many.
   if (!checked) return checked;

@@ -7,10 +7,10 @@
 namespace coracle::backup {
 
 struct SampleOptions {
-  uint64_t turn = 0;            // It rises with each round.
-  uint64_t uploaded_bytes = 0;  // A round that has cost more anyway checks more.
-  bool is_metered = true;       // Otherwise it looks for all packs.
-  std::optional<Duration> removes_orphans_after = {};
+  uint64_t turn = 0;                            // It rises with each round.
+  uint64_t uploaded_bytes = 0;                  // A round that has cost more anyway checks more.
+  bool is_metered = true;                       // Otherwise it looks for all packs.
+  std::vector<ObjectEntry>* orphans = nullptr;  // It gets some of them.
 };
 
 // It reads some blobs of one pack, and compares a part of the list of packs with the index. It

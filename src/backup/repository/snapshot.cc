@@ -8,9 +8,11 @@ namespace {
 
 constexpr std::string_view kUidTag = "uid=";
 constexpr std::pair<std::string_view, uint64_t Snapshot::*> kNumberTags[] = {
-    {"number=", &Snapshot::number},     {"cluster=", &Snapshot::cluster},
-    {"bytes=", &Snapshot::bytes},       {"entries=", &Snapshot::entries},
-    {"own-disk=", &Snapshot::own_disk},
+    {"number=", &Snapshot::number},
+    {"cluster=", &Snapshot::cluster},
+    {"bytes=", &Snapshot::bytes},
+    {"entries=", &Snapshot::entries},
+    {"mount-depth=", &Snapshot::mount_depth},
 };
 
 void take_tag(std::string_view tag, Snapshot& snapshot) {

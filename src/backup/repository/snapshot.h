@@ -15,7 +15,7 @@ struct Snapshot {
   std::string uid = {};  // of a claim
   uint64_t bytes = 0;    // of its files, without holes
   uint64_t entries = 0;
-  uint64_t own_disk = 0;  // 1: the claim was on a mounted disk of its own
+  uint64_t mount_depth = 0;
 };
 
 Result<Snapshot> read_snapshot(Repository& repository, const Id& id);

@@ -14,7 +14,7 @@ constexpr TableColumn kBackupColumns[] = {
 std::string note_about(backup::Catalog& catalog, const backup::Backup& backup) {
   const std::span<const backup::Backup> series = catalog.series(backup.series);
   if (backup::last_before_shrinking(series) == &backup)
-    return backup.has_own_disk && !series.back().has_own_disk && series.back().bytes > 0
+    return series.back().mount_depth < backup.mount_depth && series.back().bytes > 0
                ? "later ones lack its disk"
                : "later ones are much smaller";
   if (backup.owner != series.back().owner)

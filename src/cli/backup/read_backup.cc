@@ -3,6 +3,7 @@
 #include "backup/api/claim_settings.h"
 #include "backup/api/protocol.h"
 #include "backup/api/s3_options.h"
+#include "backup/repository/mounts.h"
 #include "cli/backup/commands.h"
 #include "cli/json_output.h"
 #include "cli/printable.h"
@@ -57,14 +58,16 @@ Result<int> verify_newest(BackupSource& source) {
 }
 
 // The files of a disk must not land in its empty mount point.
-Result<> check_disk_is_back(VolumeApi& api, const Claim& claim) {
-  if (!claim.node() || claim.object()["metadata"]["annotations"][backup::kAcceptShrinkAnnotation])
-    return {};
-  const Result<std::string> path = api.session().get(
-      volume_route(claim.node_name(), object_name(claim.volume()), backup::kDiskRequest));
-  if (!path || path->empty()) return {};
-  return refused({"the backup is of a mounted disk, but none is mounted at ", *path, " on node ",
-                  claim.node_name(), "; mount it, or restore the backup into another claim"});
+Result<> check_disk_is_back(VolumeApi& api, const Claim& claim, const backup::Backup& backup) {
+  const std::optional<Wall> accepted = parse_rfc3339(
+      claim.object()["metadata"]["annotations"][backup::kAcceptShrinkAnnotation].string());
+  if (!claim.node() || backup.mount_depth == 0 || accepted >= backup.time) return {};
+  const std::string depth = TRY(api.session().get(
+      volume_route(claim.node_name(), object_name(claim.volume()), backup::kMountDepthRequest)));
+  if (parse_unsigned(depth) >= backup.mount_depth) return {};
+  return refused({"the backup is of a mounted disk, but none is mounted at ",
+                  backup::named_directory(claim.volume()), " on node ", claim.node_name(),
+                  "; mount it, or restore the backup into another claim"});
 }
 
 // Those of the newest backup of the state, which the restored one may be older than.
@@ -155,7 +158,11 @@ Result<int> restore_claim(const Arguments& arguments) {
         printable(join({"reading ", source->url_of(backup), ", the backup of ",
                         backup::series_title(backup.series), " at ", rfc3339(backup.time)})) +
         "\n");
-    if (backup.has_own_disk && backup.series == series) TRY(check_disk_is_back(api, claim));
+    if (backup.series == series) TRY(check_disk_is_back(api, claim, backup));
+    if (const std::string place = source->catalog().context().store.url_of({});
+        !is_s3_url(place) && (!target || claim.node_name() == target->server))
+      TRY(backup::check_repository_is_outside(machine.disk(), place,
+                                              backup::named_directory(claim.volume())));
     backup::BackupReader reader(source->catalog(), backup);
     if (target) reader.hold_retention();
     std::unique_ptr<node::ByteSource> archive = TRY(reader.open());

@@ -51,8 +51,10 @@ refuses "no space left on the disk of $PWD/repository" backup now photos
 used=$(host 6 du -sk "$PWD/repository" | cut -f1)
 [ "$used" -lt 2000 ] || fail "the repository takes $used KiB after a failed backup"
 host 6 rm "$PWD/disk/film"
-local_claim usb 6 "$PWD/repository"
-refuses "backup-repository is inside its volume" backup now usb
+ln -s repository link
+local_claim usb 6 "$PWD/link"
+refuses "the repository is inside its volume" backup now usb
+refuses "the repository is inside its volume" backup restore usb "$(backups_of photos | tail -n 1)" --force
 
 # A claim that comes back without its label is named.
 k delete pvc,pv photos

@@ -65,25 +65,22 @@ TEST_F(CaptureTest, AWriterThatCannotBeFrozenFailsTheCapture) {
   writers.of_host = [this] { count(); };  // As with mmap, the simulated times and sizes stay.
   EXPECT_PRED2(contains, begin_export().error().message, "keeps changing");
   writers.of_pod = [] {};
-  for (const Sharing each : {Sharing::kHost, Sharing::kNetwork}) {
+  for (const Sharing each : {Sharing::kNobody, Sharing::kHost, Sharing::kNetwork}) {
     sharing = each;
     EXPECT_PRED2(contains, begin_export().error().message, "keeps changing");
   }
-  sharing = Sharing::kNobody;
-  writers.of_host = [this] { put("z", std::string(static_cast<size_t>(++turn), 'x')); };
-  EXPECT_PRED2(contains, begin_export().error().message, "keeps changing");
   writers.of_host = {};
   EXPECT_TRUE(begin_export());
 }
 
 TEST_F(CaptureTest, OnlyCoraclesOwnFilesAreLeftOut) {
   const std::string without = tree_at("/claim");
-  put(".coracle/kept-01/file", "replaced");
+  put(".coracle/kept-0123456789ab/file", "replaced");
   ASSERT_TRUE(begin_export() && unpack_text(*read_archive(*capture)));
   EXPECT_EQ(tree_at("/copy"), without);
-  put(".coracle/settings", "of the application");
+  put(".coracle/kept-settings", "of the application");
   ASSERT_TRUE(begin_export() && unpack_text(*read_archive(*capture)));
-  EXPECT_EQ(*disk.list("/copy/.coracle"), std::vector<std::string>{"settings"});
+  EXPECT_EQ(*disk.list("/copy/.coracle"), std::vector<std::string>{"kept-settings"});
 }
 
 TEST_F(CaptureTest, TheLossOfTheDirectoryIsNoEmptyClaim) {

@@ -161,6 +161,18 @@ TEST_F(RepositoryTest, ADamagedIndexThatTheCacheHidesIsRepaired) {
   EXPECT_EQ(read_claim(), tree_at("/claim"));
 }
 
+TEST_F(RepositoryTest, ALostIndexFileMakesNoPackAnOrphan) {
+  put("file", noise(2 * kChunk));
+  ASSERT_TRUE(back_up_claim());
+  const std::string key = keys_with("/index/").at(0);
+  const FakeS3::Object lost = s3.objects.extract(key).mapped();
+  memory = {};
+  ASSERT_TRUE(run({}, kDay * 3));
+  EXPECT_PRED2(contains, report_of_round.warnings.at(0).second, "restic repair index");
+  s3.objects[key] = lost;
+  EXPECT_EQ(read_claim(), tree_at("/claim"));
+}
+
 TEST_F(RepositoryTest, TheFilesThatOnlyResticNeedsAreWrittenAgain) {
   ASSERT_TRUE(back_up("state"));
   const std::string config = keys_with("/config").at(0);
@@ -183,7 +195,7 @@ TEST_F(RepositoryTest, NothingExpiresWhileABackupIsBeingRead) {
   reader.hold_retention();
   ASSERT_TRUE(back_up("newer"));
   EXPECT_EQ(*node::read_whole(**reader.open(), 100), "being read");
-  s3.now = s3.now + kDay;  // The reader was killed.
+  s3.now = s3.now + minutes(10);  // The reader was killed.
   ASSERT_TRUE(back_up("newest"));
   EXPECT_EQ(ids_of(kStateSeries).size(), 1u);
 }

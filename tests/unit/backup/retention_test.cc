@@ -52,11 +52,19 @@ TEST(Retention, KeepsTheLastBackupBeforeEachLoss) {
 
 TEST(Retention, NewDataInAnEmptyMountPointDisplaceNothing) {
   std::vector<Backup> backups = series_of({9000, 9000, 9000, 9000, 9000}, minutes(1));
-  backups[0].has_own_disk = backups[1].has_own_disk = true;
+  for (Backup& backup : backups)
+    backup.mount_depth = &backup < &backups[2] ? 2 : 1;
   EXPECT_EQ(kept_ids(backups, {1, 0, 0}), "1 4 ");
   EXPECT_FALSE(default_backup(backups));
-  backups[4].has_own_disk = true;
+  backups[4].mount_depth = 2;
   EXPECT_EQ(kept_ids(backups, {1, 0, 0}), "4 ");
+}
+
+TEST(Retention, NoClockLetsOneFormatDisplaceTheOther) {
+  std::vector<Backup> backups = series_of({9, 9, 9, 9}, minutes(1));
+  backups[2].generation = backups[3].generation = 0;
+  EXPECT_EQ(kept_ids(backups, {1, 0, 0}), "1 3 ");
+  EXPECT_FALSE(default_backup(backups));
 }
 
 TEST(Retention, TheStateMayShrink) {
