@@ -110,8 +110,9 @@ Result<int> exchange_streams(port_linux::Machine& machine,
     has_printed = has_printed || call.is_over() || !call.output.empty() || !call.errors.empty();
     if (input.bytes != nullptr && call.input_capacity() > 0) active = machine.clock().now();
     if (machine.clock().now() - active > kMentionSilenceAfter && !std::exchange(has_printed, true))
-      call.errors = join({"still running on ", call.node(),
-                          "; `coracle health` there shows whether its disk hangs\n"});
+      call.errors =
+          join({"still running on ", call.node(),
+                "; if this takes too long, `coracle health` there shows whether its disk hangs\n"});
     if (output != nullptr) {
       TRY(output->write(call.output));
       progress.show_bytes(bytes += std::exchange(call.output, {}).size(), 0);

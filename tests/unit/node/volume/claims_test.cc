@@ -256,7 +256,8 @@ class MovedClaimTest : public ClaimsTest {
     EXPECT_TRUE(has_event(
         "FailedMount: MountVolume.SetUp failed for volume \"pv-1\" : the data of claim \"data\" "
         "are missing: /data/storage/pv-1 does not exist on node gw-1. Look for a copy with "
-        "`coracle volume kept`, or import an archive. Only if there is none, run `mkdir -p -m 777 "
+        "`coracle volume kept`, or use `coracle backup restore` or `coracle volume import`. "
+        "Only if there is none, run `mkdir -p -m 777 "
         "/data/storage/pv-1` there to start without the data"));
     EXPECT_TRUE(sandboxes_.shims.empty());
     EXPECT_FALSE(machine_.disk().stat("/data/storage/pv-1"));

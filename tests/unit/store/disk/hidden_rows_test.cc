@@ -310,7 +310,7 @@ TEST(HiddenRowsInAGroupTest, TheOtherServersReplaceTheDatabase) {
   EXPECT_EQ(opened.error().code, Code::kCorrupt);
   ASSERT_TRUE(group.replace(peer));
   ASSERT_TRUE(group.settle_all());
-  EXPECT_TRUE(peer.store->get(api::kConfigMap, "d", "kept"));
+  EXPECT_TRUE(group.peers().back()->store->get(api::kConfigMap, "d", "kept"));
 }
 
 }  // namespace
