@@ -10,7 +10,7 @@ cat > "$WORK/h6/check" << END
 #!/bin/sh
 echo "\$*" >> "$WORK/h6/changes"
 for config in restic-*/config; do
-  [ ! -e "\$config" ] || restic -q --no-cache --no-lock -r "\${config%/*}" -p "$WORK/h6/data/pki/secrets.key" check --read-data > "$WORK/h6/report" 2>&1 ||
+  [ ! -e "\$config" ] || restic -q --no-cache --no-lock -r "\${config%/*}" -p "$WORK/h6/data/pki/secrets.key" check > "$WORK/h6/report" 2>&1 ||
     { echo "after \$*:"; cat "$WORK/h6/report"; } >> "$WORK/h6/refusals"
 done
 END
@@ -31,6 +31,7 @@ for change in 'PUT.*/snapshots/' 'DELETE.*/snapshots/' 'DELETE.*/index/' 'DELETE
 stored=$(find "$bucket" -type f -printf '%s\n' | awk '{sum += $1} END {print sum}')
 [ "$stored" -lt 2000000 ] || fail "the bucket holds $stored bytes for a claim of 1.3 MB"
 restic_in "$bucket"/restic-* "$WORK/h6/data/pki/secrets.key" dump latest --path /claims/default/data /claims/default/data/small-1 | cmp - "$data/small-1"
+restic_in "$bucket"/restic-* "$WORK/h6/data/pki/secrets.key" check --read-data
 
 # The check can fail.
 rm "$(find "$bucket" -size +500k | head -n 1)"
