@@ -10,7 +10,8 @@ db = sqlite3.connect(sys.argv[2] + "/bank.db")
 
 
 def write():
-    db.executescript("""PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 100;
+    """Checkpoints are so frequent that even a quick copy of the files is torn."""
+    db.executescript("""PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 8;
         CREATE TABLE IF NOT EXISTS accounts(id INTEGER PRIMARY KEY, balance, note);
         CREATE INDEX IF NOT EXISTS by_balance ON accounts(balance); CREATE TABLE IF NOT EXISTS transfers(amount)""")
     db.executemany("INSERT OR IGNORE INTO accounts VALUES (?, 0, ?)", ((i, f"account {i} " * 10) for i in range(ACCOUNTS)))
