@@ -46,7 +46,7 @@ struct Backup {
   uint64_t entries = 0;
   Id snapshot = {};
   Id tree = {};
-  uint64_t mount_depth = 0;  // of a `local` or hostPath volume; see repository/mounts.h
+  uint64_t mount_depth = 0;  // of a `local` or hostPath volume; see api/mounts.h
   bool may_shrink = false;   // The operator has accepted that later ones are much smaller.
 
   bool is_in_repository() const { return generation > 0; }

@@ -2,8 +2,8 @@
 #include "backup/api/target.h"
 
 #include "api/quantity.h"
+#include "backup/api/mounts.h"
 #include "backup/repository/directory_store.h"
-#include "backup/repository/mounts.h"
 #include "cluster/join/bootstrap_token.h"
 
 namespace coracle::backup {

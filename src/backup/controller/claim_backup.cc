@@ -2,7 +2,7 @@
 #include "backup/controller/claim_backup.h"
 
 #include "backup/api/claim_settings.h"
-#include "backup/repository/mounts.h"
+#include "backup/api/mounts.h"
 #include "nodeapi/volume/sync_wire.h"
 
 namespace coracle::backup {

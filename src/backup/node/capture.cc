@@ -2,7 +2,7 @@
 #include "backup/node/capture.h"
 
 #include "backup/api/backup.h"
-#include "backup/repository/mounts.h"
+#include "backup/api/mounts.h"
 #include "nodeapi/volume/sync_source.h"
 
 namespace coracle::backup {

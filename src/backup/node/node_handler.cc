@@ -5,7 +5,7 @@
 #include "api/credential_records.h"
 #include "backup/api/backup.h"
 #include "backup/api/claim_settings.h"
-#include "backup/repository/mounts.h"
+#include "backup/api/mounts.h"
 #include "base/log.h"
 #include "cluster/status_answer.h"
 #include "http/syntax.h"

@@ -5,7 +5,7 @@
 //   GET  archive[?id=ID]  a tar stream of one instant, which is aborted if it cannot be completed.
 //                         With an ID, the status 202 says to ask again: the instant takes longer
 //   GET  export-error     why the last export of that volume was aborted
-//   GET  mount-depth      that of repository/mounts.h in decimal, for a `local` or hostPath volume
+//   GET  mount-depth      that of api/mounts.h in decimal, for a `local` or hostPath volume
 // Without a session it has no timer, thread or buffer.
 #pragma once
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The commands that read a backup's content from a repository: verify, and the two restores.
 #include "backup/api/claim_settings.h"
+#include "backup/api/mounts.h"
 #include "backup/api/protocol.h"
 #include "backup/api/s3_options.h"
-#include "backup/repository/mounts.h"
 #include "cli/backup/commands.h"
 #include "cli/json_output.h"
 #include "cli/printable.h"

@@ -13,8 +13,8 @@ namespace coracle::cli {
 namespace {
 
 constexpr TableColumn kKeptColumns[] = {
-    {"ID", "id"},         {"NAMESPACE", "namespace"}, {"CLAIM", "claim"}, {"NODE", "node"},
-    {"REASON", "reason"}, {"SINCE", "keptAt"},        {"SIZE", "size"},   {"EXPIRES", "expires"}};
+    {"ID", "id"},         {"NAMESPACE", "namespace"}, {"CLAIM", "claim"},     {"NODE", "node"},
+    {"REASON", "reason"}, {"SIZE", "size"},           {"EXPIRES", "expires"}, {"SINCE", "keptAt"}};
 
 // The lists of all nodes. Nodes that cannot be asked are named in a warning.
 struct KeptList {

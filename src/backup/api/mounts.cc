@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "backup/repository/mounts.h"
+#include "backup/api/mounts.h"
 
 #include <algorithm>
 
