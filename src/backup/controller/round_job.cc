@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/controller/round_job.h"
 
+#include "backup/controller/claim_tasks.h"
 #include "base/backoff.h"
 #include "cluster/recovery/revocations.h"
 

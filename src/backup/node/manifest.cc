@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/node/manifest.h"
 
+#include <algorithm>
+
 #include "nodeapi/volume/sync_wire.h"
 
 namespace coracle::backup {

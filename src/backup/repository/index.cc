@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/repository/index.h"
 
+#include <algorithm>
+
 namespace coracle::backup {
 namespace {
 

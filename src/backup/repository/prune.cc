@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/repository/prune.h"
 
+#include <algorithm>
+
 #include "backup/repository/blob_reader.h"
 #include "backup/repository/blob_writer.h"
 #include "backup/repository/snapshot.h"

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/repository/repository.h"
 
+#include <algorithm>
+
 #include "base/sort.h"
 
 namespace coracle::backup {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/repository/sample.h"
 
+#include <algorithm>
+
 #include "base/log.h"
 namespace coracle::backup {
 namespace {

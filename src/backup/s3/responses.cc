@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/s3/responses.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 

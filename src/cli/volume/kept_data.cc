@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The commands for the data that nodes keep (node/volume/kept_store.h). Each node lists its own.
 #include "base/bytes.h"
+#include "base/search.h"
 #include "cli/cli.h"
 #include "cli/json_output.h"
 #include "cli/printable.h"
