@@ -78,6 +78,10 @@ class Index {
   Result<size_t> count_damaged_packs() const;
   Result<> mark_damaged(uint32_t number);  // also in the repository
 
+  // Marking skips a tree that is marked. So once it has failed, a blob without a mark may be used.
+  bool has_partial_marks() const { return has_partial_marks_; }
+  void set_partial_marks(bool are_partial) { has_partial_marks_ = are_partial; }
+
   // The pack belongs to the next file that is given to add_file(). Its blobs replace earlier
   // copies.
   Result<> add_pack(const Id& id, std::span<const PackedBlob> blobs);
@@ -108,6 +112,7 @@ class Index {
   std::vector<IndexFile> files_;
   std::vector<Id> damaged_files_;
   std::string damage_;
+  bool has_partial_marks_ = false;
 };
 
 node::ScratchKey blob_key(BlobType type, const Id& id);

@@ -28,6 +28,7 @@ class Pruner {
         dropped_(repository) {}
 
   Result<> mark(const Id& root, bool is_used);
+  Result<> mark_used(std::span<const Id> snapshots);
   bool lacks_blobs() const { return lacks_blobs_; }
   Result<> choose_packs(const PruneOptions& options);
   void choose_merged_files();
@@ -87,6 +88,16 @@ Result<> Pruner::mark(const Id& root, bool is_used) {
     return entry.subtree && TRY(mark_blob(BlobType::kTree, entry.subtree, is_used));
   };
   return walk_entries(reader_, repository_.context().scratch, root, visit);
+}
+
+Result<> Pruner::mark_used(std::span<const Id> snapshots) {
+  if (index_.has_partial_marks())
+    return fail(Code::kUnavailable, "it is not known which data the backups use");
+  index_.set_partial_marks(true);
+  for (const Id& snapshot : snapshots)
+    TRY(mark(TRY(read_snapshot(repository_, snapshot)).tree, true));
+  index_.set_partial_marks(false);
+  return {};
 }
 
 // Copying costs traffic both ways, and so does the rewriting of a large index file. Both wait until
@@ -223,11 +234,9 @@ Result<bool> is_index_complete(Repository& repository,
                                Index& index,
                                std::span<const Id> snapshots) {
   Pruner pruner(repository, index);
-  for (const Id& snapshot : snapshots) {
-    Result<> marked = pruner.mark(TRY(read_snapshot(repository, snapshot)).tree, true);
-    if (pruner.lacks_blobs()) return false;
-    TRY(std::move(marked));
-  }
+  Result<> marked = pruner.mark_used(snapshots);
+  if (pruner.lacks_blobs()) return false;
+  TRY(std::move(marked));
   return true;
 }
 
@@ -238,8 +247,7 @@ Result<uint64_t> prune(Repository& repository,
   if (!index.damage().empty()) return fail(Code::kCorrupt, index.damage());
   Pruner pruner(repository, index);
   if (options.frees_space) {
-    for (const Id& snapshot : snapshots)
-      TRY(pruner.mark(TRY(read_snapshot(repository, snapshot)).tree, true));
+    TRY(pruner.mark_used(snapshots));
     for (const Id& tree : options.removed_trees)
       static_cast<void>(
           pruner.mark(tree, false));  // It may have been removed because it is damaged.

@@ -33,6 +33,7 @@ void ReaderLease::renew() {
 // file.
 Result<bool> ReaderLease::is_any_held(Repository& repository) {
   bool is_held = false;
+  bool may_remove = true;
   for (const Id& id : TRY(repository.list(kReaderFolder))) {
     const Result<std::string> text =
         repository.store().get_small(repository.path_of(kReaderFolder, id), {0, 64});
@@ -40,8 +41,8 @@ Result<bool> ReaderLease::is_any_held(Repository& repository) {
     const Wall renewed = parse_rfc3339(text ? trim(*text) : "").value_or(Wall());
     if (std::abs((repository.store().now() - renewed).seconds()) < kLeaseTime.seconds())
       is_held = true;
-    else if (!repository.remove(kReaderFolder, id))
-      break;
+    else if (may_remove)
+      may_remove = repository.remove(kReaderFolder, id).has_value();
   }
   return is_held;
 }

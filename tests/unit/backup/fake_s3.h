@@ -33,8 +33,9 @@ class FakeS3 final : public port_sim::SocketPeer {
   int outage_begin = 0;  // The first of these requests takes effect; none is answered.
   int outage_end = 0;
   std::string refused_method;
-  std::string endless;    // If set, every response repeats this, once a second.
-  bool corrupts = false;  // The bodies of requests lose a byte on their way.
+  std::string unavailable_key;  // until the client has given up on it once
+  std::string endless;          // If set, every response repeats this, once a second.
+  bool corrupts = false;        // The bodies of requests lose a byte on their way.
   bool lists_without_end = false;
 
  private:
@@ -126,6 +127,9 @@ class FakeS3 final : public port_sim::SocketPeer {
     if (method == refused_method ||
         !field(head, "x-amz-date: ").starts_with(basic_iso8601(now).substr(0, 8)))
       return reply(403);
+    if (std::exchange(last_key_, key) == unavailable_key && key != unavailable_key)
+      unavailable_key.clear();
+    if (key == unavailable_key && !key.empty()) return reply(503);
     if (key.starts_with('?')) return reply(200, list(head));
     if (method == "PUT") return put(key, head, request.substr(head.size() + (corrupts ? 1 : 0)));
     if (!objects.contains(key)) return reply(404);
@@ -140,6 +144,7 @@ class FakeS3 final : public port_sim::SocketPeer {
   }
 
   port_sim::SimQueues& queues_;
+  std::string last_key_;
 };
 
 }  // namespace coracle::backup

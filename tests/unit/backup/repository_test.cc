@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What rounds leave in a bucket, also when the link, the bucket or the node fails. The real restic
 // judges the format in tests/cluster.
+#include "backup/repository/reader_lease.h"
 #include "tests/unit/backup/round_fixture.h"
 
 namespace coracle::backup {
@@ -173,6 +174,28 @@ TEST_F(RepositoryTest, ALostIndexFileMakesNoPackAnOrphan) {
   EXPECT_EQ(read_claim(), tree_at("/claim"));
 }
 
+TEST_F(RepositoryTest, AnObjectThatCannotBeReadForOneRoundCostsNoBackup) {
+  put("folder/file", noise(2 * kChunk));
+  ASSERT_TRUE(back_up_claim());
+  const std::string pack = keys_with("/data/").at(0);
+  const std::string orphan =
+      pack.substr(0, pack.find("/data/")) + "/data/11/" + std::string(64, '1');
+  s3.objects[orphan] = {"left by a power cut", s3.now};
+  const auto before = s3.objects;
+  const std::vector<std::string> keys = keys_with("/");
+  for (size_t round = 0; round < 4 * keys.size(); ++round) {  // A round's sample is random.
+    const std::string& key = keys[round % keys.size()];
+    s3.objects = before;
+    memory = {};
+    ASSERT_TRUE(disk.remove_tree("/data/cache"));
+    s3.unavailable_key = key;
+    s3.now = s3.now + kDay * 3;
+    static_cast<void>(back_up("state"));
+    s3.unavailable_key.clear();
+    EXPECT_EQ(read_claim(), tree_at("/claim")) << key;
+  }
+}
+
 TEST_F(RepositoryTest, TheFilesThatOnlyResticNeedsAreWrittenAgain) {
   ASSERT_TRUE(back_up("state"));
   const std::string config = keys_with("/config").at(0);
@@ -198,6 +221,17 @@ TEST_F(RepositoryTest, NothingExpiresWhileABackupIsBeingRead) {
   s3.now = s3.now + minutes(10);  // The reader was killed.
   ASSERT_TRUE(back_up("newest"));
   EXPECT_EQ(ids_of(kStateSeries).size(), 1u);
+}
+
+TEST_F(RepositoryTest, AnEndedLeaseThatCannotBeRemovedHidesNoReader) {
+  ASSERT_TRUE(back_up("state"));
+  Opened opened(*this, {});
+  ASSERT_TRUE(opened.catalog.load());
+  Repository& repository = opened.catalog.current().repository;
+  const ReaderLease lease(repository);
+  s3.objects[repository.path_of("readers/", Id())] = {"2000-01-01T00:00:00Z\n", s3.now};
+  s3.refused_method = "DELETE";
+  EXPECT_TRUE(ReaderLease::is_any_held(repository).value());
 }
 
 TEST_F(RepositoryTest, ManyBackupsDoNotMakeEachRoundCostly) {
