@@ -35,7 +35,9 @@ class SimFile : public port::File {
   Result<> append(std::string_view bytes) override { return write_at(node_.bytes.size(), bytes); }
   Result<> sync() override {
     TRY(alive());
-    return outcome(platter_.sync(node_), "fdatasync");
+    const bool is_directory = node_.type == port::FileType::kDirectory;
+    return outcome(is_directory ? platter_.sync_directory(node_) : platter_.sync(node_),
+                   "fdatasync");
   }
   Result<> truncate(uint64_t size) override {
     TRY(alive());
@@ -133,7 +135,8 @@ Result<std::unique_ptr<port::File>> open_place(Platter& platter,
     TRY(outcome(platter.set_entry(*place.directory, place.name, node), place.name));
   } else if (mode == port::OpenMode::kCreateNew) {
     return fail(Code::kAlreadyExists, join({place.name, ": file exists"}));
-  } else if (node->type != port::FileType::kFile) {
+  } else if (node->type != port::FileType::kFile &&
+             (node->type != port::FileType::kDirectory || mode != port::OpenMode::kRead)) {
     return fail(Code::kIo, join({place.name, ": not a regular file"}));
   }
   if (mode == port::OpenMode::kTruncate && !node->bytes.empty()) {
@@ -189,6 +192,8 @@ Result<std::unique_ptr<port::Tree>> SimDisk::tree(const std::string& path) {
 Result<std::string> SimDisk::read_file(const std::string& path, size_t bytes_max) {
   const Place place = TRY(find(path));
   if (place.node == nullptr) return no_such(path);
+  if (place.node->type == port::FileType::kDirectory)
+    return fail(Code::kIo, join({path, ": is a directory"}));
   if (place.node->bytes.size() > bytes_max) {
     return fail(Code::kTooLarge, join({path, ": file too large"}));
   }
