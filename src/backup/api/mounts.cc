@@ -49,6 +49,7 @@ Result<> check_disk_is_still_mounted(port::Disk& disk,
   const uint64_t depth = TRY(mount_depth(disk, directory));
   const std::string text = join({directory, "\n", std::to_string(depth), "\n"});
   const Result<std::string> saved = disk.read_file(record);
+  if (!saved && saved.error().code != Code::kNotFound) return saved.error();
   if (saved && *saved == text) return {};
   if (saved && saved->starts_with(directory + "\n") &&
       parse_unsigned(trim(saved->substr(directory.size()))).value_or(0) > depth)
@@ -57,8 +58,7 @@ Result<> check_disk_is_still_mounted(port::Disk& disk,
                                        "mount it. If they have moved on purpose, remove ",
                                        record}));
   // A full data disk must not stop the backups.
-  static_cast<void>(disk.make_directories(record.substr(0, record.rfind('/'))) &&
-                    disk.replace_file(record, text, 0600));
+  static_cast<void>(disk.replace_file(record, text, 0600));
   return {};
 }
 

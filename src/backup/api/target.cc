@@ -121,7 +121,7 @@ Result<std::unique_ptr<ObjectStore>> open_store(const Target& target, const Stor
   if (!context.data_directory.empty()) {
     TRY(check_disk_is_mounted(context.disk, target.directory, context.data_directory));
     TRY(check_disk_is_still_mounted(context.disk, target.directory,
-                                    cache_directory(context.data_directory) + "/mount"));
+                                    context.data_directory + "/backup-mount"));
   }
   std::unique_ptr<port::Tree> opened = TRY(std::move(tree));
   return std::unique_ptr<ObjectStore>(std::make_unique<DirectoryStore>(

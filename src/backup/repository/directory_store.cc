@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/repository/directory_store.h"
 
+#include <cstdlib>
+#include <utility>
+
 #include "base/bytes.h"
 
 namespace coracle::backup {
 namespace {
 
-// One name suffices, because one server writes one file at a time. So a power cut leaves at most
-// this file behind.
-constexpr const char* kUnfinishedFile = ".coracle-upload";
+// Each file gets a random name, because commands and other clusters write here too.
+constexpr std::string_view kUnfinishedPrefix = ".coracle-upload-";
+constexpr Duration kAbandonedAfter = minutes(10);
 constexpr size_t kEntriesPerPage = 200;
 
 std::string folder_of(std::string_view path) {
@@ -43,25 +46,41 @@ Result<> DirectoryStore::make_parents(const std::string& path) {
   return {};
 }
 
-Result<> DirectoryStore::write_whole(const std::string& path, const node::ScratchFile& body) {
+// The file system's clock may be wrong, so a new file of its own says what time it is. A writer
+// whose file is removed by mistake only fails.
+Result<> DirectoryStore::remove_abandoned_files(const std::string& new_file) {
+  const Wall now = TRY(tree_->stat(new_file)).modified;
+  return list(kUnfinishedPrefix, Listing::kChildren, [&](const ObjectEntry& file) -> Result<> {
+    if (std::abs((now - file.modified.value_or(now)).seconds()) < kAbandonedAfter.seconds())
+      return {};
+    return tree_->remove(file.path);
+  });
+}
+
+Result<> DirectoryStore::write_whole(const std::string& path,
+                                     const std::string& unfinished,
+                                     const node::ScratchFile& body) {
   TRY(make_parents(path));
   const std::unique_ptr<port::File> file =
-      TRY(tree_->open(kUnfinishedFile, port::OpenMode::kTruncate, 0600));
+      TRY(tree_->open(unfinished, port::OpenMode::kCreateNew, 0600));
+  if (!std::exchange(has_written_, true)) static_cast<void>(remove_abandoned_files(unfinished));
   TRY(body.for_each_piece([&](std::string_view piece) -> Result<> {
     TRY(rate_.admit(piece.size()));
     return file->append(piece);
   }));
   TRY(file->sync());
   file->drop_cache();  // Samples must come from the disk.
-  TRY(tree_->rename(kUnfinishedFile, path));
+  TRY(tree_->rename(unfinished, path));
   return sync_parent(path);
 }
 
 Result<> DirectoryStore::put(std::string_view path,
                              const node::ScratchFile& body,
                              std::string_view) {
-  Result<> written = write_whole(std::string(path), body);
-  if (!written) static_cast<void>(tree_->remove(kUnfinishedFile));
+  const std::string unfinished =
+      join({kUnfinishedPrefix, std::to_string(context_.random().next())});
+  Result<> written = write_whole(std::string(path), unfinished, body);
+  if (!written) static_cast<void>(tree_->remove(unfinished));
   return std::move(written).with("write " + url_of(path));
 }
 

@@ -39,7 +39,10 @@ class DirectoryStore final : public ObjectStore {
  private:
   Result<> make_parents(const std::string& path);
   Result<> sync_parent(const std::string& path);
-  Result<> write_whole(const std::string& path, const node::ScratchFile& body);
+  Result<> remove_abandoned_files(const std::string& new_file);
+  Result<> write_whole(const std::string& path,
+                       const std::string& unfinished,
+                       const node::ScratchFile& body);
 
   port::Disk& disk_;
   const std::unique_ptr<port::Tree> tree_;
@@ -48,6 +51,7 @@ class DirectoryStore final : public ObjectStore {
   const Wall opened_wall_;
   const Mono opened_ = context_.now();
   RateLimit rate_;
+  bool has_written_ = false;
 };
 
 }  // namespace coracle::backup
