@@ -133,8 +133,8 @@ void RestoreGuard::on_probed(const std::string& with_quorum) {
 }
 
 // A server without a quorum may only be cut off from the others, and the backup may not know them
-// all. If a majority of its list lacks a quorum, or a stranger calls, the cluster has probably
-// grown since.
+// all. If a majority of its list lacks a quorum, the cluster has probably grown since. The half of
+// its list that is silent may have a quorum with one server that joined later.
 void RestoreGuard::admit_servers_without_quorum(Mono now) {
   const auto lacks_quorum = [now](const Candidate& each) {
     return now - each.unready_since.value_or(now) >= kWithoutQuorumFor;
@@ -147,7 +147,7 @@ void RestoreGuard::admit_servers_without_quorum(Mono now) {
     ++listed;
     if (!is_member(each.server.host)) ++(lacks_quorum(each) ? without_quorum : unknown);
   }
-  const bool is_quorum_ruled_out = std::max(unknown, without_quorum) <= listed / 2;
+  const bool is_quorum_ruled_out = 2 * without_quorum <= listed && 2 * unknown < listed;
   for (Candidate& each : candidates_) {
     if (!lacks_quorum(each)) continue;
     each.is_admitted = each.is_admitted || (each.is_listed && is_quorum_ruled_out);

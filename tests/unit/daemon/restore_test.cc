@@ -118,6 +118,25 @@ TEST_F(RestoreTest, AServerThatIsOnlyCutOffIsNotFenced) {
   EXPECT_EQ(running_servers(), 3u);
 }
 
+TEST_F(RestoreTest, HalfOfTheBackupsServersMayHaveAQuorumWithALaterOne) {
+  ASSERT_NO_FATAL_FAILURE(cluster.form(2));
+  back_up();
+  SimulatedDevice& third = cluster.add("server");
+  third.config.join = cluster[0].address();
+  third.start();
+  ASSERT_EQ(cluster.await_health(third), "");
+  cluster.world.run_for(minutes(1));
+  SimulatedDevice& spare = cluster.add("server");
+  cut_off(spare, true);
+  cut_off(cluster[1], true);
+  cluster.world.net().cut(cluster[1].machine().number(), spare.machine().number(), false);
+  restore_on(spare);
+  spare.start();
+  cluster.world.run_for(minutes(2));
+  EXPECT_EQ(running_servers(), 3u);
+  EXPECT_TRUE(cluster.write(cluster[0], "still-working"));
+}
+
 TEST_F(RestoreTest, AFormerServerIsFencedIfNoQuorumCanRemain) {
   ASSERT_NO_FATAL_FAILURE(cluster.form(3));
   back_up();
