@@ -50,6 +50,26 @@ Result<> move_entries(port::Tree& tree,
   });
 }
 
+bool is_moved_whole(std::string_view name) {
+  return name != node::kPrivateDirectory && name != kLostAndFound;
+}
+
+// An import in place cannot put these where the archive has them.
+Result<> check_no_private_names(port::Tree& home, const std::string& root) {
+  const std::string directory = join({root, "/", node::kPrivateDirectory});
+  const Result<port::FileStat> found = home.stat(directory);
+  if (!found) return {};
+  if (found->type != port::FileType::kDirectory)
+    return fail(Code::kBadRequest, join({"only a directory can be named ", node::kPrivateDirectory,
+                                         " at the top of a mounted volume"}));
+  return node::for_each_name(home, directory, [](const std::string& name) -> Result<bool> {
+    if (!node::is_private_name(name)) return true;
+    return fail(Code::kBadRequest,
+                join({"the name ", node::kPrivateDirectory, "/", name,
+                      " is reserved in a mounted volume; leave it out of the archive"}));
+  });
+}
+
 // The file system keeps its own directory, and gets the files that the archive had in it.
 Result<> merge_lost_and_found(port::Tree& home, const std::string& source) {
   const std::string from = join({source, "/", kLostAndFound});
@@ -93,8 +113,8 @@ Result<InstallMethod> install_method(port::Disk& disk, const std::string& claim)
   return is_fixed ? InstallMethod::kInPlace : InstallMethod::kRename;
 }
 
-bool is_claim_data(std::string_view name) {
-  return name != node::kPrivateDirectory && name != kLostAndFound;
+bool is_claim_data(port::Tree& claim, std::string_view name) {
+  return name != kLostAndFound && !node::is_private_entry(claim, name);
 }
 
 Staging::Staging(port::Disk& disk,
@@ -158,12 +178,7 @@ Result<> Staging::unwrap(const std::string& folder) {
 }
 
 Result<> Staging::seal(const std::string& source) {
-  const Result<port::FileStat> reserved =
-      TRY(open_home())->stat(join({copy_, "/", node::kPrivateDirectory}));
-  if (method_ == InstallMethod::kInPlace && reserved &&
-      reserved->type != port::FileType::kDirectory)
-    return fail(Code::kBadRequest, join({"only a directory can be named ", node::kPrivateDirectory,
-                                         " at the top of a mounted volume"}));
+  if (method_ == InstallMethod::kInPlace) TRY(check_no_private_names(*TRY(open_home()), copy_));
   TRY(disk_.sync_file_system(home_));
   return write_small_file(*TRY(open_home()), copy_ + ".sealed", source);
 }
@@ -175,12 +190,13 @@ Result<> Staging::check_sealed() {
 }
 
 Result<> Staging::check_claim_is_empty() {
-  if (!port::may_exist(disk_, join({home_, "/", claim_}))) return {};
-  return node::for_each_name(
-      *TRY(open_home()), claim_, [](const std::string& name) -> Result<bool> {
-        if (!is_claim_data(name)) return true;
-        return fail(Code::kAlreadyExists, "the claim has data; use --force to replace them");
-      });
+  const std::string path = join({home_, "/", claim_});
+  if (!port::may_exist(disk_, path)) return {};
+  const std::unique_ptr<port::Tree> claim = TRY(disk_.tree(path));
+  return node::for_each_name(*claim, "", [&claim](const std::string& name) -> Result<bool> {
+    if (!is_claim_data(*claim, name)) return true;
+    return fail(Code::kAlreadyExists, "the claim has data; use --force to replace them");
+  });
 }
 
 Result<> Staging::install() {
@@ -202,12 +218,12 @@ Result<> Staging::install_in_place(port::Tree& home, const std::string& source) 
     TRY(home.make_directory(replaced(), 0700));
     TRY(copy_directory_metadata(home, claim_, replaced()));
     TRY(disk_.sync_file_system(home_));
-    TRY(move_entries(home, claim_, replaced(), is_claim_data));
+    TRY(move_entries(home, claim_, replaced(), is_moved_whole));
     TRY(move_beside_private_entries(home, claim_, replaced()));
     TRY(disk_.sync_file_system(home_));
     TRY(write_small_file(home, emptied, std::to_string(TRY(home.stat(source)).modified.ns)));
   }
-  TRY(move_entries(home, source, claim_, is_claim_data));
+  TRY(move_entries(home, source, claim_, is_moved_whole));
   TRY(move_beside_private_entries(home, source, claim_));
   TRY(merge_lost_and_found(home, source));
   TRY(copy_directory_metadata(home, source, claim_));

@@ -23,7 +23,7 @@ enum class InstallMethod : uint8_t { kRename, kInPlace };
 
 Result<InstallMethod> install_method(port::Disk& disk, const std::string& claim);
 // Whether an entry at the top of a claim is data. lost+found belongs to the file system.
-bool is_claim_data(std::string_view name);
+bool is_claim_data(port::Tree& claim, std::string_view name);
 
 class Staging {
  public:

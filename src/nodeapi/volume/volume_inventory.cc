@@ -38,7 +38,7 @@ Result<std::string> describe_directory(port::Disk& disk, const std::string& path
   if (port::may_exist(disk, path)) {
     const std::unique_ptr<port::Tree> claim = TRY(disk.tree(path));
     TRY(node::for_each_name(*claim, "", [&](const std::string& name) -> Result<bool> {
-      if (!is_claim_data(name)) return true;
+      if (!is_claim_data(*claim, name)) return true;
       if (++listed <= kListedNamesMax) names.append(as_json_text(name));
       if (listed > kCountedEntriesMax) return size.is_complete = false;
       node::add_size(*claim, name, size);

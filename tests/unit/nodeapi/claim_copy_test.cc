@@ -255,9 +255,21 @@ TEST_F(ClaimCopy, AnApplicationsFilesBesideCoraclesOwnAreReplacedInPlace) {
   node::StringSource bytes(archive());
   node::SpaceGuard space(target, "/", {});
   ASSERT_TRUE(staging.prepare() && node::unpack_volume(bytes, **staging.open_copy(), space));
+  EXPECT_FALSE(staging.check_claim_is_empty());
   ASSERT_TRUE(staging.seal() && staging.install());
   EXPECT_EQ(*target.read_file("/usb/.coracle/settings"), "new");
   EXPECT_EQ(*target.read_file(join({"/usb/", staging.replaced(), "/.coracle/settings"})), "old");
+}
+
+TEST_F(ClaimCopy, AnImportInPlaceRefusesCoraclesOwnNames) {
+  ASSERT_TRUE(target.make_directories("/usb"));
+  Staging staging(target, "/usb", "01", InstallMethod::kInPlace);
+  ASSERT_TRUE(staging.prepare());
+  EXPECT_TRUE(staging.check_claim_is_empty());
+  ASSERT_TRUE(target.make_directories("/usb/.coracle/transfer/01/.coracle/transfer"));
+  const Result<> sealed = staging.seal();
+  ASSERT_FALSE(sealed);
+  EXPECT_NE(sealed.error().message.find(".coracle/transfer is reserved"), std::string::npos);
 }
 
 TEST_F(ClaimCopy, APodCannotLeadAnImportOutOfItsClaim) {
