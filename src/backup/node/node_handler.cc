@@ -3,12 +3,12 @@
 
 #include "api/certificate_signers.h"
 #include "api/credential_records.h"
-#include "backup/api/backup.h"
 #include "backup/api/claim_settings.h"
 #include "backup/api/mounts.h"
 #include "base/log.h"
 #include "cluster/status_answer.h"
 #include "http/syntax.h"
+#include "port/may_exist.h"
 
 namespace coracle::backup {
 namespace {
@@ -78,7 +78,10 @@ void NodeHandler::answer_mount_depth(const std::string& volume, http::Response& 
   json::Tree tree;
   const auto check = [&disk = host_.node.ports.disk,
                       path = object ? named_directory(object->parse(tree)) : ""] {
-    const Result<uint64_t> depth = path.empty() ? kMountDepthMax : mount_depth(disk, path);
+    std::string existing = path;  // A new disk does not have the claim's directory yet.
+    while (!existing.empty() && !port::may_exist(disk, existing))
+      existing.resize(std::min(existing.rfind('/'), existing.size() - 1));
+    const Result<uint64_t> depth = mount_depth(disk, existing + "/");
     return std::to_string(depth ? *depth : 0);
   };
   HttpReply& reply = replies_.emplace_back(*this, response);

@@ -5,6 +5,7 @@
 #include "backup/api/protocol.h"
 #include "backup/api/s3_options.h"
 #include "cli/backup/commands.h"
+#include "cli/daemon_start.h"
 #include "cli/json_output.h"
 #include "cli/printable.h"
 #include "cli/progress_bar.h"
@@ -61,13 +62,26 @@ Result<int> verify_newest(BackupSource& source) {
 Result<> check_disk_is_back(VolumeApi& api, const Claim& claim, const backup::Backup& backup) {
   const std::optional<Wall> accepted = parse_rfc3339(
       claim.object()["metadata"]["annotations"][backup::kAcceptShrinkAnnotation].string());
-  if (!claim.node() || backup.mount_depth == 0 || accepted >= backup.time) return {};
+  const std::string directory = backup::named_directory(claim.volume());
+  if (!claim.node() || directory.empty() || backup.mount_depth == 0 || accepted >= backup.time)
+    return {};
+  // A new claim whose path is shorter than the disk's mount point is in another place.
+  const std::string_view uid = claim.object()["metadata"]["uid"].string();
+  if (backup.owner != backup::backup_owner(backup.cluster, uid) &&
+      static_cast<uint64_t>(std::ranges::count(directory, '/')) < backup.mount_depth)
+    return {};
   const std::string depth = TRY(api.session().get(
       volume_route(claim.node_name(), object_name(claim.volume()), backup::kMountDepthRequest)));
   if (parse_unsigned(depth) >= backup.mount_depth) return {};
-  return refused({"the backup is of a mounted disk, but none is mounted at ",
-                  backup::named_directory(claim.volume()), " on node ", claim.node_name(),
-                  "; mount it, or restore the backup into another claim"});
+  return refused({"the backup is of a mounted disk, but none is mounted at ", directory,
+                  " on node ", claim.node_name(),
+                  "; mount it. If the claim has moved on purpose, annotate it with ",
+                  backup::kAcceptShrinkAnnotation, "=", rfc3339(backup.time)});
+}
+
+// It is empty if the name cannot be found out.
+std::string own_node_name(Config config) {
+  return resolve_node_name(config) ? config.node_name : std::string();
 }
 
 // Those of the newest backup of the state, which the restored one may be older than.
@@ -160,7 +174,7 @@ Result<int> restore_claim(const Arguments& arguments) {
         "\n");
     if (backup.series == series) TRY(check_disk_is_back(api, claim, backup));
     if (const std::string place = source->catalog().context().store.url_of({});
-        !is_s3_url(place) && (!target || claim.node_name() == target->server))
+        !is_s3_url(place) && claim.node_name() == (target ? target->server : own_node_name(config)))
       TRY(backup::check_repository_is_outside(machine.disk(), place,
                                               backup::named_directory(claim.volume())));
     backup::BackupReader reader(source->catalog(), backup);

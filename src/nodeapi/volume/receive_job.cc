@@ -206,7 +206,11 @@ Result<> ReceiveJob::run_phase() {
 
 Result<> ReceiveJob::check_claim_can_be_replaced() {
   const std::string& path = step_->path;
-  if (!step_->needs_directory && !port::may_exist(disk_, path)) return {};
+  if (!port::may_exist(disk_, path)) {
+    if (!step_->needs_directory) return {};
+    return fail(Code::kNotFound,
+                path + ": no such directory; mount its disk. On a new disk, create it");
+  }
   if (TRY(disk_.stat(path)).type != port::FileType::kDirectory)
     return fail(Code::kBadRequest, path + " is no directory");
   if (!step_->replaced.share.source.empty()) return {};
