@@ -5,6 +5,7 @@
 #include "port/linux/net.h"
 #include "port/linux/process.h"
 #include "port/linux/sandbox/process_tree.h"
+#include "port/linux/sandbox/start_queue.h"
 #include "port/sandbox.h"
 
 namespace coracle::port_linux {
@@ -35,6 +36,7 @@ class ShimSandboxes : public port::Sandboxes {
   Loop& loop() { return loop_; }
   LoopNetwork& network() { return network_; }
   LoopProcesses& processes() { return processes_; }
+  StartQueue& starts() { return starts_; }
   // Before each use of programs(): containers run on while the runtime is being replaced.
   Result<> find_programs();
   const SandboxPrograms& programs() const { return programs_; }
@@ -46,6 +48,7 @@ class ShimSandboxes : public port::Sandboxes {
   LoopProcesses& processes_;
   SandboxPrograms programs_;
   LoopClock clock_{loop_};
+  StartQueue starts_{clock_};
   std::vector<std::unique_ptr<ProcessTreeKill>> kills_;
 };
 

@@ -109,7 +109,12 @@ void ShimSandbox::start(const port::ContainerStart& container) {
     add_field(record, !container.terminal ? "stdin" : container.input ? "stdin,tty" : "tty");
   }
   add_mounts(record, container.mounts);
-  if (record.size() <= shim::kRecordBytesMax) return send(record);
+  if (record.size() <= shim::kRecordBytesMax) {
+    StartQueue::Sender& sender = *this;
+    if (!starts_.try_emplace(container.id, owner_.starts(), sender, record).second)
+      send_after_start(container.id, record);
+    return;
+  }
   port::ContainerRecord refused;
   refused.id = container.id;
   refused.phase = port::ContainerPhase::kFailedToStart;
@@ -119,15 +124,16 @@ void ShimSandbox::start(const port::ContainerStart& container) {
 }
 
 void ShimSandbox::signal(const std::string& id, int signal) {
-  send(fields({"signal", id, std::to_string(signal)}));
+  send_after_start(id, fields({"signal", id, std::to_string(signal)}));
 }
 
 void ShimSandbox::kill(const std::string& id) {
-  send(fields({"kill", id}));
+  send_after_start(id, fields({"kill", id}));
 }
 
 void ShimSandbox::forget(const std::string& id) {
-  send(fields({"forget", id}));
+  send_after_start(id, fields({"forget", id}));
+  starts_.erase(id);
 }
 
 Result<std::unique_ptr<port::Command>> ShimSandbox::run(const port::CommandOptions& options,
@@ -153,7 +159,7 @@ Result<std::unique_ptr<port::Command>> ShimSandbox::attach(const std::string& id
   Result<std::unique_ptr<port::Command>> attached = tap->add(input, events);
   if (!attached) return attached;
   taps_.insert_or_assign(id, std::move(tap));
-  send(fields({"tap", id}));
+  send_after_start(id, fields({"tap", id}));
   return attached;
 }
 
@@ -177,6 +183,8 @@ void ShimSandbox::end_input(const std::string& id) {
 
 void ShimSandbox::end() {
   ending_ = true;
+  for (auto& [id, start] : starts_)
+    start.begin();
   send(fields({"end"}));
 }
 
@@ -185,6 +193,11 @@ void ShimSandbox::send(const std::string& record) {
   std::string sized;
   put_u32(sized, static_cast<uint32_t>(record.size()));
   stream_->send(sized + record);
+}
+
+void ShimSandbox::send_after_start(const std::string& id, const std::string& record) {
+  if (const auto start = starts_.find(id); start != starts_.end()) start->second.begin();
+  send(record);
 }
 
 void ShimSandbox::run_deferred() {
@@ -224,6 +237,7 @@ void ShimSandbox::obey(std::string_view record) {
   }
   if (field[0] == "container" && field.size() > 2) {
     const port::ContainerRecord container = container_record(field);
+    if (container.phase != port::ContainerPhase::kStarting) starts_.erase(container.id);
     const auto tap = taps_.find(container.id);
     if (tap != taps_.end() && container.phase == port::ContainerPhase::kExited)
       tap->second->container_over();
@@ -268,6 +282,7 @@ void ShimSandbox::on_exit(int, int) {
 void ShimSandbox::give_up(std::string why) {
   why_lost_ = ending_ ? "ended" : std::move(why);
   stream_.reset();
+  starts_.clear();
   phase_ = Phase::kSweeping;
   const std::shared_ptr<bool> destroyed = destroyed_;
   report_leftovers();

@@ -16,6 +16,7 @@ class ShimSandbox : public port::Sandbox,
                     private port::StreamEvents,
                     private port::ProcessEvents,
                     private port::Alarm,
+                    private StartQueue::Sender,
                     private Deferred {
  public:
   ShimSandbox(ShimSandboxes& owner, std::string directory, port::SandboxEvents& events);
@@ -55,7 +56,8 @@ class ShimSandbox : public port::Sandbox,
   Result<int64_t> living_shim();  // kNotFound: it is dead
   std::optional<std::string> next_record();
   void obey(std::string_view record);
-  void send(const std::string& record);
+  void send(const std::string& record) override;
+  void send_after_start(const std::string& id, const std::string& record);
   void give_up(std::string why);
   void finish();
   void report_leftovers();
@@ -71,7 +73,8 @@ class ShimSandbox : public port::Sandbox,
   size_t tries_ = 0;  // to connect, since it answered last
   std::string received_;
   std::string why_lost_;
-  std::vector<port::ContainerRecord> refused_;  // starts that could not even be sent
+  std::map<std::string, StartQueue::Turn> starts_;  // by container id
+  std::vector<port::ContainerRecord> refused_;      // starts that could not even be sent
   std::map<std::string, std::unique_ptr<Tap>, std::less<>> taps_;  // by container id
   uint64_t commands_ = 0;                                          // names their files
   int64_t pid_ = 0;
