@@ -115,24 +115,28 @@ void ShimSandbox::start(const port::ContainerStart& container) {
       send_after_start(container.id, record);
     return;
   }
+  refuse_start(container.id, "the mount list exceeds 64 KiB");
+}
+
+void ShimSandbox::refuse_start(const std::string& id, std::string message) {
   port::ContainerRecord refused;
-  refused.id = container.id;
+  refused.id = id;
   refused.phase = port::ContainerPhase::kFailedToStart;
-  refused.message = "the mount list exceeds 64 KiB";
+  refused.message = std::move(message);
   refused_.push_back(std::move(refused));
   owner_.loop().defer(*this);
 }
 
 void ShimSandbox::signal(const std::string& id, int signal) {
-  send_after_start(id, fields({"signal", id, std::to_string(signal)}));
+  stop(id, fields({"signal", id, std::to_string(signal)}));
 }
 
 void ShimSandbox::kill(const std::string& id) {
-  send_after_start(id, fields({"kill", id}));
+  stop(id, fields({"kill", id}));
 }
 
 void ShimSandbox::forget(const std::string& id) {
-  send_after_start(id, fields({"forget", id}));
+  send(fields({"forget", id}));
   starts_.erase(id);
 }
 
@@ -183,8 +187,7 @@ void ShimSandbox::end_input(const std::string& id) {
 
 void ShimSandbox::end() {
   ending_ = true;
-  for (auto& [id, start] : starts_)
-    start.begin();
+  starts_.clear();
   send(fields({"end"}));
 }
 
@@ -193,6 +196,14 @@ void ShimSandbox::send(const std::string& record) {
   std::string sized;
   put_u32(sized, static_cast<uint32_t>(record.size()));
   stream_->send(sized + record);
+}
+
+// A container that still waits for its turn never runs.
+void ShimSandbox::stop(const std::string& id, const std::string& record) {
+  const auto start = starts_.find(id);
+  if (start == starts_.end() || start->second.has_begun()) return send(record);
+  starts_.erase(start);
+  refuse_start(id, "the container was stopped before it started");
 }
 
 void ShimSandbox::send_after_start(const std::string& id, const std::string& record) {

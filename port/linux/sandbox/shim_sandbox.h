@@ -58,6 +58,8 @@ class ShimSandbox : public port::Sandbox,
   void obey(std::string_view record);
   void send(const std::string& record) override;
   void send_after_start(const std::string& id, const std::string& record);
+  void stop(const std::string& id, const std::string& record);
+  void refuse_start(const std::string& id, std::string message);
   void give_up(std::string why);
   void finish();
   void report_leftovers();

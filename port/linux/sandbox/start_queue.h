@@ -34,6 +34,7 @@ class StartQueue final : private port::Alarm {
     ~Turn();
 
     void begin();  // at once, unless it has begun
+    bool has_begun() const { return begun_.has_value(); }
 
    private:
     friend class StartQueue;

@@ -6,6 +6,7 @@
 
 #include <signal.h>
 
+#include "port/linux/sandbox/start_queue.h"
 #include "tests/unit/port_linux/sandbox/sandbox_fixture.h"
 
 namespace coracle::port_linux {
@@ -27,6 +28,17 @@ TEST_F(SandboxTest, RunsAContainerAndKeepsItsLogAndExitCode) {
   EXPECT_TRUE(port_.disk().read_file(directory_ + "/c/web-0/exit"));
   sandbox_->forget("web-0");
   EXPECT_TRUE(wait([&] { return !port_.disk().stat(directory_ + "/c/web-0"); }));
+}
+
+TEST_F(SandboxTest, AContainerThatIsStoppedWhileItWaitsNeverRuns) {
+  create();
+  const auto id = [](size_t number) { return "c-" + std::to_string(number); };
+  for (size_t i = 0; i < StartQueue::kConcurrentMax + 2; ++i)
+    sandbox_->start(container(id(i), "exit 0"));
+  const std::string stopped = id(StartQueue::kConcurrentMax);
+  sandbox_->signal(stopped, SIGTERM);
+  ASSERT_TRUE(wait([&] { return notes_.is(id(StartQueue::kConcurrentMax + 1), kExited); }));
+  EXPECT_EQ(notes_.phases[stopped], std::vector{kFailedToStart});
 }
 
 TEST_F(SandboxTest, NamespacesAreItsOwnAndNothingIsMountedOutside) {
