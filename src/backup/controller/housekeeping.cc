@@ -126,7 +126,7 @@ Result<> Housekeeper::sample() {
 Result<> Housekeeper::remove_orphans(std::span<const ObjectEntry> orphans) {
   Repository& repository = current_.repository;
   if (orphans.empty() || !options_.has_listed_snapshots || !index_.damage().empty() ||
-      !catalog_.damage().empty())
+      !catalog_.damage().empty() || !options_.lost_snapshots.empty())
     return {};
   is_index_incomplete_ = !TRY(is_index_complete(repository, index_, current_.snapshots));
   if (is_index_incomplete_) {
@@ -176,6 +176,7 @@ Result<> Housekeeper::check_json_files() {
 Result<> Housekeeper::warn_of_damage() {
   if (!catalog_.damage().empty()) report_.warnings.emplace_back("", catalog_.damage());
   if (!index_.damage().empty()) report_.warnings.emplace_back("", index_.damage());
+  if (!options_.lost_snapshots.empty()) report_.warnings.emplace_back("", options_.lost_snapshots);
   if (const size_t count = TRY(index_.count_damaged_packs()); count > 0)
     report_.warnings.emplace_back(
         "", join({std::to_string(count), " files of ", current_.repository.url(),
@@ -228,8 +229,9 @@ Result<> Housekeeper::prune_current() {
   const bool is_due = !memory_.last_prune || now - *memory_.last_prune >= kLargePruneInterval ||
                       trees.size() >= kRemovedTreesMax ||
                       (is_small && (!trees.empty() || TRY(index_.count_damaged_packs()) > 0));
-  options.frees_space = !options_.deleted.empty() || frees_leftovers() ||
-                        (may_delete() && is_due && options_.has_listed_snapshots);
+  options.frees_space = options_.lost_snapshots.empty() &&
+                        (!options_.deleted.empty() || frees_leftovers() ||
+                         (may_delete() && is_due && options_.has_listed_snapshots));
   options.may_repack = !options.frees_space || !TRY(has_readers(current_.repository));
   options.removed_trees = trees;
   const Result<uint64_t> freed = prune(current_.repository, index_, current_.snapshots, options);

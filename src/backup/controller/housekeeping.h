@@ -30,6 +30,7 @@ struct HousekeepingOptions {
   bool has_unfinished_backup = false;
   AcceptedShrinks accepted_shrinks = {};
   bool has_lasting_failure = false;  // of a backup of this round
+  std::string lost_snapshots = {};   // a warning; while it stands, no space is freed
   bool has_listed_snapshots = true;  // Otherwise none expires.
 };
 

@@ -3,6 +3,7 @@
 
 #include "backup/controller/claim_backup.h"
 #include "backup/controller/state_backup.h"
+#include "backup/repository/lost_snapshots.h"
 
 namespace coracle::backup {
 namespace {
@@ -104,6 +105,9 @@ Result<> Round::run_urgent_tasks() {
 Result<HousekeepingReport> Round::run(HousekeepingMemory& memory) {
   TRY(load_catalog(memory));
   TRY(host_.report_catalog(catalog_));
+  Catalog::Generation& current = catalog_.current();
+  housekeeping_.lost_snapshots =
+      TRY(check_for_lost_snapshots(current.repository, !current.snapshots.empty()));
   TRY(open_writer());
   while (const std::optional<Task> task = TRY(host_.next_task(false))) {
     polled_at_ = context_.job.now();

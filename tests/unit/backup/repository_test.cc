@@ -196,6 +196,29 @@ TEST_F(RepositoryTest, AnObjectThatCannotBeReadForOneRoundCostsNoBackup) {
   }
 }
 
+TEST_F(RepositoryTest, TheDataOfLostSnapshotsAreKeptForAWeek) {
+  put("file", noise(2 * kChunk));
+  ASSERT_TRUE(back_up_claim());
+  const auto snapshot = *s3.objects.find(keys_with("/snapshots/").at(0));
+  const auto back_up_after = [this](int days) {
+    memory = {};
+    s3.now = s3.now + kDay * days;
+    ASSERT_TRUE(back_up("state"));
+  };
+  s3.objects.erase(snapshot.first);
+  back_up_after(3);
+  back_up_after(6);
+  ASSERT_EQ(report_of_round.warnings.size(), 1u);
+  EXPECT_PRED2(contains, report_of_round.warnings[0].second, "had data but no snapshots");
+  s3.objects.insert(snapshot);
+  EXPECT_EQ(read_claim(), tree_at("/claim"));
+
+  s3.objects.erase(snapshot.first);
+  back_up_after(2);
+  EXPECT_TRUE(report_of_round.warnings.empty());
+  EXPECT_LT(stored_bytes(), kChunk);
+}
+
 TEST_F(RepositoryTest, TheFilesThatOnlyResticNeedsAreWrittenAgain) {
   ASSERT_TRUE(back_up("state"));
   const std::string config = keys_with("/config").at(0);
