@@ -4,25 +4,9 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "node/disk/ancestors.h"
 
 namespace coracle::backup {
-namespace {
-
-bool is_same_file(const port::FileStat& a, const port::FileStat& b) {
-  return a.inode == b.inode && a.file_system == b.file_system;
-}
-
-// The directory comes first, and the root last.
-Result<std::vector<port::FileStat>> ancestors_of(port::Disk& disk, std::string directory) {
-  std::vector<port::FileStat> ancestors{TRY(disk.stat(directory))};
-  while (true) {
-    const port::FileStat parent = TRY(disk.stat(directory += "/.."));
-    if (is_same_file(parent, ancestors.back())) return ancestors;
-    ancestors.push_back(parent);
-  }
-}
-
-}  // namespace
 
 Result<> check_disk_is_mounted(port::Disk& disk,
                                const std::string& directory,
@@ -63,24 +47,11 @@ Result<> check_disk_is_still_mounted(port::Disk& disk,
 }
 
 Result<uint64_t> mount_depth(port::Disk& disk, const std::string& directory) {
-  const std::vector<port::FileStat> ancestors = TRY(ancestors_of(disk, directory));
+  const std::vector<port::FileStat> ancestors = TRY(node::ancestors_of(disk, directory));
   const auto is_other = [&](const port::FileStat& each) {
     return each.file_system != ancestors[0].file_system;
   };
   return static_cast<uint64_t>(ancestors.end() - std::ranges::find_if(ancestors, is_other));
-}
-
-Result<> check_repository_is_outside(port::Disk& disk,
-                                     const std::string& repository,
-                                     const std::string& claim) {
-  const Result<port::FileStat> top = disk.stat(claim);
-  if (claim.empty() || !top) return {};  // Whoever reads the claim reports that.
-  for (const port::FileStat& ancestor : TRY(ancestors_of(disk, repository))) {
-    if (is_same_file(ancestor, *top))
-      return fail(Code::kConflict, join({"the repository is inside its volume, ", claim,
-                                         "; keep the backups on another disk"}));
-  }
-  return {};
 }
 
 }  // namespace coracle::backup

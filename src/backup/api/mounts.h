@@ -24,10 +24,4 @@ Result<> check_disk_is_still_mounted(port::Disk& disk,
 // and 2 for /mnt/usb. It falls when that file system is unmounted.
 Result<uint64_t> mount_depth(port::Disk& disk, const std::string& directory);
 
-// Fails if the backups in `repository` are files of the claim, whatever links lead to either. A
-// restore of that claim would take all backups back in time.
-Result<> check_repository_is_outside(port::Disk& disk,
-                                     const std::string& repository,
-                                     const std::string& claim);
-
 }  // namespace coracle::backup

@@ -5,6 +5,7 @@
 #include "backup/api/mounts.h"
 #include "backup/repository/directory_store.h"
 #include "cluster/join/bootstrap_token.h"
+#include "node/disk/ancestors.h"
 
 namespace coracle::backup {
 namespace {
@@ -121,7 +122,7 @@ Result<std::unique_ptr<ObjectStore>> open_store(const Target& target, const Stor
   if (!context.data_directory.empty()) {
     TRY(check_disk_is_mounted(context.disk, target.directory, context.data_directory));
     TRY(check_disk_is_still_mounted(context.disk, target.directory,
-                                    context.data_directory + "/backup-mount"));
+                                    join({context.data_directory, node::kBackupMountRecord})));
   }
   std::unique_ptr<port::Tree> opened = TRY(std::move(tree));
   return std::unique_ptr<ObjectStore>(std::make_unique<DirectoryStore>(

@@ -3,6 +3,7 @@
 
 #include "backup/api/claim_settings.h"
 #include "backup/api/mounts.h"
+#include "node/disk/ancestors.h"
 #include "nodeapi/volume/sync_wire.h"
 
 namespace coracle::backup {
@@ -203,7 +204,7 @@ Result<> ClaimBackup::upload_instant() {
   const std::string place = context_.store.url_of({});
   for (const TaskClaim& claim : task_.claims) {
     if (task_.is_own_node && place.starts_with('/'))
-      TRY(check_repository_is_outside(context_.scratch.disk, place, claim.directory));
+      TRY(node::check_repository_is_outside(context_.scratch.disk, place, claim.directory));
   }
   TRY(scan());
   TRY(transfer_all());

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "cluster/status_answer.h"
 #include "http/syntax.h"
+#include "node/disk/ancestors.h"
 #include "port/may_exist.h"
 
 namespace coracle::backup {
@@ -73,6 +74,7 @@ Result<> NodeHandler::route(const http::Request& request, http::Response& respon
   return submitted;
 }
 
+// The answer is the mount depth, a space, and the number of names in the resolved path.
 void NodeHandler::answer_mount_depth(const std::string& volume, http::Response& response) {
   const api::ObjectRef object = host_.view(volume).object;
   json::Tree tree;
@@ -82,7 +84,10 @@ void NodeHandler::answer_mount_depth(const std::string& volume, http::Response& 
     while (!existing.empty() && !port::may_exist(disk, existing))
       existing.resize(std::min(existing.rfind('/'), existing.size() - 1));
     const Result<uint64_t> depth = mount_depth(disk, existing + "/");
-    return std::to_string(depth ? *depth : 0);
+    const auto ancestors = node::ancestors_of(disk, existing + "/");
+    const auto missing = static_cast<size_t>(std::ranges::count(path.substr(existing.size()), '/'));
+    return join({std::to_string(depth ? *depth : 0), " ",
+                 std::to_string(ancestors ? ancestors->size() - 1 + missing : kMountDepthMax)});
   };
   HttpReply& reply = replies_.emplace_back(*this, response);
   host_.node.ports.volume_queue().submit(

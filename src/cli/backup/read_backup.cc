@@ -5,12 +5,13 @@
 #include "backup/api/protocol.h"
 #include "backup/api/s3_options.h"
 #include "cli/backup/commands.h"
-#include "cli/daemon_start.h"
 #include "cli/json_output.h"
 #include "cli/printable.h"
 #include "cli/progress_bar.h"
 #include "cli/volume/commands.h"
 #include "cluster/recovery/restore.h"
+#include "cluster/startup/node_name.h"
+#include "node/disk/ancestors.h"
 
 namespace coracle::cli {
 namespace {
@@ -65,23 +66,26 @@ Result<> check_disk_is_back(VolumeApi& api, const Claim& claim, const backup::Ba
   const std::string directory = backup::named_directory(claim.volume());
   if (!claim.node() || directory.empty() || backup.mount_depth == 0 || accepted >= backup.time)
     return {};
+  const std::string answer = TRY(api.session().get(
+      volume_route(claim.node_name(), object_name(claim.volume()), backup::kMountDepthRequest)));
+  const std::vector<std::string_view> numbers = split(answer, ' ');
+  const uint64_t mount_depth = parse_unsigned(numbers.front()).value_or(0);
+  const uint64_t path_depth = parse_unsigned(numbers.back()).value_or(UINT64_MAX);
   // A new claim whose path is shorter than the disk's mount point is in another place.
   const std::string_view uid = claim.object()["metadata"]["uid"].string();
-  if (backup.owner != backup::backup_owner(backup.cluster, uid) &&
-      static_cast<uint64_t>(std::ranges::count(directory, '/')) < backup.mount_depth)
-    return {};
-  const std::string depth = TRY(api.session().get(
-      volume_route(claim.node_name(), object_name(claim.volume()), backup::kMountDepthRequest)));
-  if (parse_unsigned(depth) >= backup.mount_depth) return {};
-  return refused({"the backup is of a mounted disk, but none is mounted at ", directory,
+  const bool is_new = backup.owner != backup::backup_owner(backup.cluster, uid);
+  if (mount_depth >= backup.mount_depth || (is_new && path_depth < backup.mount_depth)) return {};
+  return refused({"the backup is of a mounted disk, but ",
+                  mount_depth == 0 ? "none is mounted at " : "another mount holds ", directory,
                   " on node ", claim.node_name(),
-                  "; mount it. If the claim has moved on purpose, annotate it with ",
+                  "; mount the disk. If the claim has moved on purpose, annotate it with ",
                   backup::kAcceptShrinkAnnotation, "=", rfc3339(backup.time)});
 }
 
-// It is empty if the name cannot be found out.
-std::string own_node_name(Config config) {
-  return resolve_node_name(config) ? config.node_name : std::string();
+// A device that has no saved name may be any node.
+bool may_be_this_node(port::Disk& disk, const Config& config, std::string_view node) {
+  const std::string own = cluster::former_node_name(disk, config.data_dir);
+  return own.empty() || own == node;
 }
 
 // Those of the newest backup of the state, which the restored one may be older than.
@@ -174,9 +178,9 @@ Result<int> restore_claim(const Arguments& arguments) {
         "\n");
     if (backup.series == series) TRY(check_disk_is_back(api, claim, backup));
     if (const std::string place = source->catalog().context().store.url_of({});
-        !is_s3_url(place) && claim.node_name() == (target ? target->server : own_node_name(config)))
-      TRY(backup::check_repository_is_outside(machine.disk(), place,
-                                              backup::named_directory(claim.volume())));
+        !is_s3_url(place) && may_be_this_node(machine.disk(), config, claim.node_name()))
+      TRY(node::check_repository_is_outside(machine.disk(), place,
+                                            backup::named_directory(claim.volume())));
     backup::BackupReader reader(source->catalog(), backup);
     if (target) reader.hold_retention();
     std::unique_ptr<node::ByteSource> archive = TRY(reader.open());

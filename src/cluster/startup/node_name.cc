@@ -72,17 +72,6 @@ bool has_run_in_a_cluster(port::Disk& disk, const std::string& data_dir) {
                   disk.stat(data_dir + "/memory"));
 }
 
-// Empty on a new device. A saved name alone does not count: the card of a device that never joined
-// may have been copied for a fleet.
-std::string former_node_name(port::Disk& disk, const std::string& data_dir) {
-  std::string saved = saved_node_name(disk, data_dir);
-  if (has_server_state(disk, data_dir) && !saved.empty()) return saved;
-  if (const auto agent = read_agent_identity(disk, agent_identity_path(data_dir)))
-    return agent->node_name;
-  if (has_server_state(disk, data_dir)) return certified_node_name(disk, data_dir);
-  return has_run_in_a_cluster(disk, data_dir) ? saved : std::string();
-}
-
 // Release 0.1.0 read `node-name: 0042` as a number, and named the node 34.
 bool was_read_as_number(const std::string& configured, const std::string& former) {
   json::Tree tree;
@@ -130,6 +119,15 @@ void name_new_device(Config& config, port::Disk& disk, port::Random& random) {
 }
 
 }  // namespace
+
+std::string former_node_name(port::Disk& disk, const std::string& data_dir) {
+  std::string saved = saved_node_name(disk, data_dir);
+  if (has_server_state(disk, data_dir) && !saved.empty()) return saved;
+  if (const auto agent = read_agent_identity(disk, agent_identity_path(data_dir)))
+    return agent->node_name;
+  if (has_server_state(disk, data_dir)) return certified_node_name(disk, data_dir);
+  return has_run_in_a_cluster(disk, data_dir) ? saved : std::string();
+}
 
 bool has_server_state(port::Disk& disk, const std::string& data_dir) {
   for (const char* name : {kFoundedFile, kJoinedFile, "/store/state.db", "/store/log"}) {

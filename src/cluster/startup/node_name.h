@@ -26,6 +26,10 @@ Result<> choose_node_name(Config& config,
                           port::Disk& disk,
                           port::Random& random);
 
+// Empty on a new device. A saved name alone does not count: the card of a device that never joined
+// may have been copied for a fleet.
+std::string former_node_name(port::Disk& disk, const std::string& data_dir);
+
 // Switches to the fallback if `error` is a server's request for that.
 bool use_fallback_node_name(Config& config, const Error& error);
 

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/search.h"
+#include "node/disk/ancestors.h"
 #include "node/image/layer.h"
 #include "node/volume/mount_table.h"
 #include "nodeapi/volume/kept_copy.h"
@@ -216,6 +217,7 @@ Result<> ReceiveJob::check_claim_can_be_replaced() {
   if (!step_->replaced.share.source.empty()) return {};
   if ((store_.data_directory() + "/").starts_with(path.ends_with('/') ? path : path + "/"))
     return fail(Code::kBadRequest, path + " holds the node's data directory");
+  TRY(node::check_own_repository_is_outside(disk_, store_.data_directory(), path));
   return node::check_no_mount_below(disk_, path);
 }
 

@@ -31,6 +31,13 @@ host 6 mkdir "$PWD/media/user/usb/photos"
 backup restore photos "$good" --force
 equal "the file on the blank disk" "$(host 6 cat "$PWD/media/user/usb/photos/photo")" precious
 
+# A short path may be a link into the empty mount point.
+k delete pvc,pv photos
+host 6 umount "$PWD/media/user/usb"
+ln -s media/user/usb link
+local_claim photos 6 "$PWD/link"
+refuses "none is mounted at $PWD/link" backup restore photos "$good" --force
+
 k delete pvc,pv photos
 host 6 mount -t tmpfs other "$PWD/mnt"
 local_claim photos 6 "$PWD/mnt"
@@ -44,6 +51,14 @@ on 6 backup restore far "$PWD/repository" "$good" --force
 equal "the file on the other node" "$(host 7 cat "$PWD/repository/photo")" precious
 local_claim near 6 "$PWD/repository"
 refuses "the repository is inside its volume" on 6 backup restore near "$PWD/repository" "$good" --force
+host 6 cp -a "$PWD/repository" "$PWD/copy"
+refuses "the repository is inside its volume" on 6 backup restore near "$PWD/copy" "$good" --force
+local_claim copy 6 "$PWD/copy"
+on 6 secrets export > key
+host 6 hostname other  # Without its data directory, the command cannot know which node it runs on.
+refuses "the repository is inside its volume" host 6 "$CORACLE" backup restore copy "$PWD/copy" "$good" --force \
+  --kubeconfig "$KUBECONFIG" --secrets-key "$PWD/key"
+host 6 hostname h6
 
 k delete pvc,pv photos
 new_claim photos 7
