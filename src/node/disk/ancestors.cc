@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/disk/ancestors.h"
 
+#include <algorithm>
+
 #include "base/bytes.h"
 #include "port/may_exist.h"
 
@@ -22,17 +24,20 @@ Result<std::vector<port::FileStat>> ancestors_of(port::Disk& disk, std::string d
   }
 }
 
+Result<bool> is_inside(port::Disk& disk, const std::string& directory, const std::string& top) {
+  const port::FileStat wanted = TRY(disk.stat(top));
+  return std::ranges::any_of(TRY(ancestors_of(disk, directory)), [&](const port::FileStat& each) {
+    return is_same_file(each, wanted);
+  });
+}
+
 Result<> check_repository_is_outside(port::Disk& disk,
                                      const std::string& repository,
                                      const std::string& claim) {
-  const Result<port::FileStat> top = disk.stat(claim);
-  if (claim.empty() || !top) return {};  // Whoever reads the claim reports that.
-  for (const port::FileStat& ancestor : TRY(ancestors_of(disk, repository))) {
-    if (is_same_file(ancestor, *top))
-      return fail(Code::kConflict, join({"the repository is inside its volume, ", claim,
-                                         "; keep the backups on another disk"}));
-  }
-  return {};
+  if (claim.empty() || !disk.stat(claim)) return {};  // Whoever reads the claim reports that.
+  if (!TRY(is_inside(disk, repository, claim))) return {};
+  return fail(Code::kConflict, join({"the repository is inside its volume, ", claim,
+                                     "; keep the backups on another disk"}));
 }
 
 Result<> check_own_repository_is_outside(port::Disk& disk,

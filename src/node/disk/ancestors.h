@@ -16,6 +16,9 @@ inline constexpr std::string_view kBackupMountRecord = "/backup-mount";
 // The directory comes first, and the root last.
 Result<std::vector<port::FileStat>> ancestors_of(port::Disk& disk, std::string directory);
 
+// Whether `directory` is `top` or lies below it. Both must exist.
+Result<bool> is_inside(port::Disk& disk, const std::string& directory, const std::string& top);
+
 // Fails if the backups in `repository` are files of the claim. A restore of that claim would take
 // all backups back in time.
 Result<> check_repository_is_outside(port::Disk& disk,

@@ -215,7 +215,9 @@ Result<> ReceiveJob::check_claim_can_be_replaced() {
   if (TRY(disk_.stat(path)).type != port::FileType::kDirectory)
     return fail(Code::kBadRequest, path + " is no directory");
   if (!step_->replaced.share.source.empty()) return {};
-  if ((store_.data_directory() + "/").starts_with(path.ends_with('/') ? path : path + "/"))
+  // The claim may hold a link on the way to the data directory, or be a link to it.
+  if ((store_.data_directory() + "/").starts_with(path.ends_with('/') ? path : path + "/") ||
+      TRY(node::is_inside(disk_, store_.data_directory(), path)))
     return fail(Code::kBadRequest, path + " holds the node's data directory");
   TRY(node::check_own_repository_is_outside(disk_, store_.data_directory(), path));
   return node::check_no_mount_below(disk_, path);

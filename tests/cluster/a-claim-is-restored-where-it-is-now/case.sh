@@ -59,6 +59,9 @@ host 6 hostname other  # Without its data directory, the command cannot know whi
 refuses "the repository is inside its volume" host 6 "$CORACLE" backup restore copy "$PWD/copy" "$good" --force \
   --kubeconfig "$KUBECONFIG" --secrets-key "$PWD/key"
 host 6 hostname h6
+ln -s data linked-data
+local_claim own 6 "$PWD/linked-data"
+refuses "holds the node's data directory" backup restore own "$good" --force
 
 k delete pvc,pv photos
 new_claim photos 7
