@@ -27,4 +27,19 @@ if [ ! -e "$root/DEBIAN/complete" ]; then
   # The files have the dates of the package, so ninja would not notice an update.
   find "$root/mbedtls" -type f -exec touch {} +
 fi
+# A patch applies to the releases whose number begins as its name does.
+version=$(sed -n 's/^#define MBEDTLS_VERSION_STRING  *"\(.*\)"/\1/p' "$root/mbedtls/include/mbedtls/build_info.h")
+for file in tools/cmake/mbedtls_patches/*.patch; do
+  name=${file##*/}
+  [[ $version. == "${name%%-*}".* ]] || continue
+  apply=(patch --directory "$root/mbedtls" --strip 1 --force --silent --input "$PWD/$file")
+  "${apply[@]}" --reverse --dry-run > /dev/null && continue  # It has been applied.
+  if ! "${apply[@]}" --dry-run > /dev/null; then
+    # Debian may have added the correction of a single release in another form. The tests then show whether it did.
+    [ "${name%%-*}" != "$version" ] || continue
+    echo "mbedtls: $file does not apply to mbedTLS $version; delete build/mbedtls, or adapt the patch" >&2
+    exit 1
+  fi
+  "${apply[@]}" >&2
+done
 echo "$root/mbedtls"

@@ -99,7 +99,7 @@ std::unique_ptr<BlockingConnection> BlockingClient::take_kept(const std::string&
   return connection;
 }
 
-Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(
+Result<std::unique_ptr<BlockingConnection>> BlockingClient::open_socket(
     const ClientRequest& request, const std::optional<Url>& proxy) {
   const Url& url = request.url;
   const Url& next = proxy ? *proxy : url;
@@ -108,8 +108,15 @@ Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(
       worker_,
       TRY(worker_.connect({next.host, next.port}, kConnectTimeout).with("connect to " + peer)));
   connection->set_deadline(request.deadline);
+  if (url.tls && proxy) TRY(open_tunnel(*connection, url, *proxy).with(peer));
+  return connection;
+}
+
+Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(
+    const ClientRequest& request, const std::optional<Url>& proxy) {
+  const Url& url = request.url;
+  std::unique_ptr<BlockingConnection> connection = TRY(open_socket(request, proxy));
   if (!url.tls) return connection;
-  if (proxy) TRY(open_tunnel(*connection, url, *proxy).with(peer));
   std::shared_ptr<const TlsClientContext> context;
   {
     TlsClientOptions options = TRY(tls_.tls_options(url));
@@ -117,7 +124,13 @@ Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(
     options.single_use = true;
     context = TRY(make_tls_client(options, worker_.random()));
   }
-  TRY(connection->start_tls(std::move(context), wall()).with("TLS handshake"));
+  Result<> started =
+      connection->start_tls(std::make_unique<TlsSession>(std::move(context), wall(), TlsTicket()));
+  if (std::unique_ptr<TlsSession> session = connection->tls().second_attempt()) {
+    connection = TRY(open_socket(request, proxy));
+    started = connection->start_tls(std::move(session));
+  }
+  TRY(std::move(started).with("TLS handshake"));
   return connection;
 }
 

@@ -78,6 +78,8 @@ class BlockingClient {
     std::unique_ptr<BlockingConnection> connection;
   };
   std::unique_ptr<BlockingConnection> take_kept(const std::string& origin);
+  Result<std::unique_ptr<BlockingConnection>> open_socket(const ClientRequest& request,
+                                                          const std::optional<Url>& proxy);
   Result<std::unique_ptr<BlockingConnection>> connect(const ClientRequest& request,
                                                       const std::optional<Url>& proxy);
 

@@ -20,8 +20,8 @@ Error closed_early() {
 
 }  // namespace
 
-Result<> BlockingConnection::start_tls(std::shared_ptr<const TlsClientContext> context, Wall now) {
-  tls_ = std::make_unique<TlsSession>(std::move(context), now, TlsTicket());
+Result<> BlockingConnection::start_tls(std::unique_ptr<TlsSession> session) {
+  tls_ = std::move(session);
   unparsed_ = {};
   records_[0] = '\0';
   while (true) {

@@ -25,7 +25,8 @@ class BlockingConnection {
         socket_(std::move(socket)) {}
 
   void set_deadline(std::optional<Mono> deadline) { deadline_ = deadline; }
-  Result<> start_tls(std::shared_ptr<const TlsClientContext> context, Wall now);
+  Result<> start_tls(std::unique_ptr<TlsSession> session);
+  const TlsSession& tls() const { return *tls_; }  // after start_tls()
   // Sends the request and reads the head of the response.
   Result<> exchange(std::string_view request, bool head_only, RequestBody* body = nullptr);
   Result<size_t> read_body(char* out, size_t bytes);  // 0: the body is complete

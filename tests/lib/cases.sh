@@ -25,6 +25,8 @@ missing_tool() {
       wireguard) [ -e "$TOP/build/image-tools/wireguard.complete" ] || { echo "wireguard-go and wg (tools/image_tools.sh wireguard)"; return 0; } ;;
       oidc-provider) [ -e "$TOP/build/oidc-provider/complete" ] || { echo "Node.js and the npm package oidc-provider"; return 0; } ;;
       trixie-containerd) [ -x "$TOP/build/containerd-13/usr/bin/containerd" ] || { echo "Debian 13's containerd"; return 0; } ;;
+      real-rauc) [ -x "$TOP/build/rauc/usr/bin/rauc" ] || { echo "Debian 12's RAUC"; return 0; } ;;
+      go-tls-server) [ -x "$TOP/build/go/tls-server" ] || { echo "Debian 12's Go"; return 0; } ;;
       helm) [ -n "${HELM:-}" ] || { echo "Helm 4, which Debian does not package (put it on the PATH, or install micromamba)"; return 0; } ;;
       *) command -v "$tool" > /dev/null || { echo "$tool"; return 0; } ;;
     esac

@@ -29,6 +29,8 @@ fetch_tools_of_cases() {
   ! cases_need restic || unpack_from_debian_12 restic 'restic!' || echo "restic is missing" >&2
   ! cases_need pgbench || unpack_from_debian_12 postgresql postgresql-15 || echo "PostgreSQL is missing" >&2
   ! cases_need mkfs.xfs || unpack_from_debian_12 xfsprogs xfsprogs || echo "xfsprogs are missing" >&2
+  ! cases_need real-rauc || unpack_from_debian_12 rauc rauc libubootenv-tool efibootmgr dbus-daemon || echo "RAUC is missing" >&2
+  ! cases_need go-tls-server || "$TOP/tests/tls/build.sh" || echo "Go is missing" >&2
   ! cases_need cosign || "$TOP/tools/cosign.sh" || echo "cosign is missing" >&2
   ! cases_need oidc-provider || "$TOP/tools/oidc_provider.sh" || echo "oidc-provider is missing" >&2
   ! cases_need trixie-containerd || "$TOP/tools/debian_unpack.sh" trixie "$(dpkg --print-architecture)" "$TOP/build/containerd-13" 'containerd!' ||

@@ -47,7 +47,14 @@ void SecureStream::step_handshake() {
 }
 
 void SecureStream::connect(port::Network& network, const port::Endpoint& to) {
+  network_ = &network;
+  server_ = to;
   stream_ = network.connect(to, *this);
+}
+
+void SecureStream::connect_again() {
+  tls_ = std::move(next_tls_);
+  stream_ = network_->connect(server_, *this);
 }
 
 // Whole records are encrypted straight from the caller's bytes; only the rest is copied.
@@ -103,7 +110,7 @@ void SecureStream::on_connected() {
 }
 
 void SecureStream::on_bytes(std::string_view bytes) {
-  if (ended_ || finishing_) return;
+  if (ended_ || finishing_ || next_tls_ != nullptr) return;
   if (tls_ == nullptr) return events_.on_plain(bytes);
   tls_->receive(bytes);
   if (stepwise_ && !open_) {
@@ -127,6 +134,8 @@ void SecureStream::pump() {
     return;
   }
   if (tls_->state() == TlsSession::State::kClosed) return end(port::kClosedByPeer);
+  if (!open_) next_tls_ = tls_->second_attempt();
+  if (next_tls_ != nullptr) return wake();
   why_ = tls_->why();
   if (tls_->output_bytes() > 0) stream_->send(tls_->take_output());
   if (open_) return end(why_);
@@ -151,6 +160,7 @@ void SecureStream::read_plain() {
 
 void SecureStream::on_turn_end() {
   if (ended_) return;
+  if (next_tls_ != nullptr) return finishing_ ? end(tls_->why()) : connect_again();
   if (has_input_ && !paused_) {
     pump();
     tls_->keep_rest();
@@ -209,6 +219,7 @@ void SecureStream::on_drained() {
 
 // Input that a pause held back is the end of what the peer sent. It is at most one read.
 void SecureStream::on_closed(std::string_view why) {
+  if (next_tls_ != nullptr) return;
   if (why_.empty()) why_ = why;
   closed_ = true;
   if (has_input_) read_plain();

@@ -67,6 +67,7 @@ class SecureStream final : private port::StreamEvents, private port::TurnEnd, pr
   void on_closed(std::string_view why) override;
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
+  void connect_again();
   void pump();
   void read_plain();
   void send_output();
@@ -76,6 +77,9 @@ class SecureStream final : private port::StreamEvents, private port::TurnEnd, pr
 
   port::Clock& clock_;
   std::unique_ptr<TlsSession> tls_;
+  std::unique_ptr<TlsSession> next_tls_;  // TlsSession::second_attempt(), until the turn ends
+  port::Network* network_ = nullptr;
+  port::Endpoint server_;
   SecureEvents& events_;
   std::unique_ptr<port::Stream> stream_;
   std::string plain_;                   // less than a record, not yet encrypted

@@ -58,6 +58,22 @@ constexpr mbedtls_ecp_group_id kGroups[] = {MBEDTLS_ECP_DP_SECP256R1, MBEDTLS_EC
                                             MBEDTLS_ECP_DP_NONE};
 #endif
 
+#if defined(MBEDTLS_SSL_PROTO_TLS1_3)
+// What a client accepts. RSA-PSS comes last, so that the list can end before it.
+constexpr uint16_t kSignatures[] = {
+    MBEDTLS_TLS1_3_SIG_ECDSA_SECP256R1_SHA256, MBEDTLS_TLS1_3_SIG_ECDSA_SECP384R1_SHA384,
+    MBEDTLS_TLS1_3_SIG_ECDSA_SECP521R1_SHA512, MBEDTLS_TLS1_3_SIG_RSA_PKCS1_SHA256,
+    MBEDTLS_TLS1_3_SIG_RSA_PKCS1_SHA384,       MBEDTLS_TLS1_3_SIG_RSA_PKCS1_SHA512,
+    MBEDTLS_TLS1_3_SIG_RSA_PSS_RSAE_SHA256,    MBEDTLS_TLS1_3_SIG_RSA_PSS_RSAE_SHA384,
+    MBEDTLS_TLS1_3_SIG_RSA_PSS_RSAE_SHA512,    MBEDTLS_TLS1_3_SIG_NONE};
+constexpr auto kSignaturesWithoutPss = [] {
+  std::array<uint16_t, std::size(kSignatures)> signatures{};
+  std::copy(kSignatures, std::ranges::find(kSignatures, MBEDTLS_TLS1_3_SIG_RSA_PSS_RSAE_SHA256),
+            signatures.begin());
+  return signatures;
+}();
+#endif
+
 const char* alpn_of_both[] = {"h2", "http/1.1", nullptr};
 const char* alpn_of_http1[] = {"http/1.1", nullptr};
 
@@ -141,6 +157,12 @@ Result<> TlsSettings::trust_bundle(std::string_view bundle_pem) {
 void TlsSettings::allow_tls13_aes([[maybe_unused]] bool allowed) const {
 #if MBEDTLS_VERSION_NUMBER >= 0x03000000 && defined(MBEDTLS_CHACHAPOLY_C)
   mbedtls_ssl_conf_ciphersuites(&config, allowed ? kCipherSuites : kSuitesWithoutTls13Aes.data());
+#endif
+}
+
+void TlsSettings::offer_rsa_pss([[maybe_unused]] bool offered) const {
+#if defined(MBEDTLS_SSL_PROTO_TLS1_3)
+  mbedtls_ssl_conf_sig_algs(&config, offered ? kSignatures : kSignaturesWithoutPss.data());
 #endif
 }
 

@@ -32,6 +32,7 @@ struct TlsSettings {
   Result<> trust_bundle(std::string_view bundle_pem);  // clients only: ca_bundle.h
   void release_anchors() const;                        // no later handshake can succeed
   void allow_tls13_aes(bool allowed) const;  // servers only, before each step of a handshake
+  void offer_rsa_pss(bool offered) const;    // clients only, likewise
 
   mutable mbedtls_ssl_config config;
   mbedtls_x509_crt own;

@@ -144,6 +144,7 @@ TlsSession::State TlsSession::handshake() {
   if (core.server != nullptr) core.server->tickets.identity = &core.identity;
   if (kHasSlowAes && core.server != nullptr) core.prefer_chacha();
   const pki::LibraryLock lock;
+  if (core.client != nullptr) core.client->settings.offer_rsa_pss(core.offers_pss);
   const TolerantHandshake tolerance(core.client != nullptr);
   const int code = mbedtls_ssl_handshake(&core.ssl);
   if (core.server != nullptr) core.server->tickets.identity = nullptr;
@@ -295,6 +296,20 @@ bool TlsSession::resumed() const {
 
 bool TlsSession::failed_to_resume() const {
   return core_->offered_session != nullptr && core_->offered_session->failed;
+}
+
+// mbedTLS 3.6.6 and 4.1.0 offer RSA-PSS for TLS 1.3, and then refuse a server that uses it in TLS
+// 1.2. The second attempt still offers both versions, so that nobody can force the older one.
+std::unique_ptr<TlsSession> TlsSession::second_attempt() const {
+#if defined(MBEDTLS_SSL_PROTO_TLS1_3)
+  if (core_->client != nullptr && core_->offers_pss && !uses_tls13(core_->ssl) &&
+      core_->error_code == MBEDTLS_ERR_SSL_ILLEGAL_PARAMETER) {
+    auto session = std::make_unique<TlsSession>(core_->client, core_->started, TlsTicket());
+    session->core_->offers_pss = false;
+    return session;
+  }
+#endif
+  return nullptr;
 }
 
 void TlsSession::save(TlsTicket& ticket) const {

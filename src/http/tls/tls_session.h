@@ -66,6 +66,8 @@ class TlsSession {
   bool resumed() const;  // client side: the handshake skipped the certificates
   // The handshake failed with a saved session. The next one does without it, and may succeed.
   bool failed_to_resume() const;
+  // After a client's failed handshake: a session that may succeed on a new connection, or null.
+  std::unique_ptr<TlsSession> second_attempt() const;
   void save(TlsTicket& ticket) const;
   // For the next session of the same context that brings no ticket, with whatever server.
   void remember() const;

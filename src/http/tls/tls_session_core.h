@@ -27,7 +27,9 @@ struct ResumedCertificate {
 };
 
 struct TlsSession::Core {
-  Core(const TlsSettings& settings, Wall at) : now(settings.ignore_dates ? "" : rfc3339(at)) {
+  Core(const TlsSettings& settings, Wall at)
+      : started(at),
+        now(settings.ignore_dates ? "" : rfc3339(at)) {
     const pki::LibraryLock lock;
     mbedtls_ssl_init(&ssl);
     identity.ssl = &ssl;
@@ -62,6 +64,7 @@ struct TlsSession::Core {
   std::shared_ptr<const TlsServerContext> server;
   std::shared_ptr<const TlsClientContext> client;
   mbedtls_ssl_context ssl;
+  Wall started;
   std::string now;   // empty: dates are not checked
   std::string kept;  // input of earlier events
   size_t kept_taken = 0;
@@ -79,6 +82,7 @@ struct TlsSession::Core {
   int error_code = 0;
   State state = State::kHandshaking;
   std::optional<bool> offers_chacha;  // the client, for TLS 1.3
+  bool offers_pss = true;             // client side
   bool saw_certificates = false;
   bool remembers = false;  // TlsSession::remember() was called
 };
