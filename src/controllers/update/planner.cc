@@ -93,6 +93,10 @@ void FleetPlanner::record_outcome(size_t n) {
   api::UpdateOrder& order = out_.nodes[n].order = node.order;
   // By the stored order, because the write that withdraws a turn may yet fail.
   out_.nodes[n].is_busy = order.is_turn() || is_committed(node, order);
+  if (order.step == UpdateStep::kUpdated && reported_state(node, order) == UpdateState::kFailed) {
+    set_step(order, UpdateStep::kFailed);
+    order.failure = node.report.problem;
+  }
   if (order.step == UpdateStep::kNone || order.step >= UpdateStep::kUpdated) return;
   const FleetPlan* plan = plan_of(order);
   const Duration timeout = plan != nullptr ? plan->timeout : kDefaultUpdateTimeout;

@@ -13,7 +13,8 @@ constexpr size_t kArtifactManifestBytesMax = size_t{256} * 1024;
 Result<uint64_t> size_at_url(RegistrySession& session, std::string_view url) {
   const http::ResponseHead head = TRY(session.request_foreign(url, {{"Range", "bytes=0-0"}}));
   session.disconnect();
-  if (head.header("content-type").starts_with("text/html"))
+  // BusyBox labels every partial response as HTML, and a portal does not answer with a part.
+  if (head.status != 206 && head.header("content-type").starts_with("text/html"))
     return fail(Code::kUnavailable, "the response is a web page; check for a captive portal");
   const std::string_view total =
       head.header(head.status == 206 ? "content-range" : "content-length");

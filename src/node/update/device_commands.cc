@@ -2,6 +2,7 @@
 #include "node/update/device_commands.h"
 
 #include "base/bytes.h"
+#include "node/update/boot_attempts.h"
 
 namespace coracle::node {
 namespace {
@@ -34,6 +35,8 @@ const char* command_of(DeviceAction action) {
       return "rauc install";
     case DeviceAction::kDeactivate:
       return "rauc status mark-bad other";
+    case DeviceAction::kActivateBooted:
+      return "rauc status mark-active booted";
     case DeviceAction::kLock:
       return "coracle node prepare-reboot";
     case DeviceAction::kUnlock:
@@ -49,18 +52,40 @@ const char* command_of(DeviceAction action) {
   return nullptr;
 }
 
-}  // namespace
+struct BootedSlot {
+  std::string_view name;
+  std::string number;  // It ends the names of the slot's variables.
+};
 
-Result<BootSlots> parse_rauc_status(std::string_view text) {
+Result<BootedSlot> find_booted_slot(std::string_view text) {
   size_t count = 0;
   for (const std::string_view name : split(rauc_variable(text, "SYSTEM_SLOTS"), ' ')) {
     const std::string number = std::to_string(++count);
     if (count > kSlotsMax || name.empty() || name.size() > kSlotNameBytesMax) break;
-    if (rauc_variable(text, join({"SLOT_STATE_", number})) != "booted") continue;
-    return BootSlots{std::string(name), std::string(rauc_variable(text, "BOOT_PRIMARY")),
-                     rauc_variable(text, join({"SLOT_BOOT_STATUS_", number})) == "good"};
+    if (rauc_variable(text, join({"SLOT_STATE_", number})) == "booted")
+      return BootedSlot{name, number};
   }
   return fail(Code::kUnavailable, "rauc status shows no booted slot");
+}
+
+}  // namespace
+
+Result<BootSlots> parse_rauc_status(std::string_view text) {
+  const BootedSlot slot = TRY(find_booted_slot(text));
+  return BootSlots{std::string(slot.name), std::string(rauc_variable(text, "BOOT_PRIMARY")),
+                   rauc_variable(text, join({"SLOT_BOOT_STATUS_", slot.number})) == "good",
+                   std::string(rauc_variable(text, join({"SLOT_BOOTNAME_", slot.number})))};
+}
+
+std::string installation_details(std::string_view text) {
+  const Result<BootedSlot> slot = find_booted_slot(text);
+  std::string details;
+  for (const std::string_view name :
+       {"BUNDLE_HASH_", "CHECKSUM_SHA256_", "INSTALLED_TIMESTAMP_", "INSTALLED_COUNT_"}) {
+    if (slot)
+      details += join({rauc_variable(text, join({"SLOT_STATUS_", name, slot->number})), " "});
+  }
+  return details;
 }
 
 std::string_view command_failure(std::string_view output) {
@@ -75,14 +100,14 @@ std::string_view command_failure(std::string_view output) {
 }
 
 Result<std::string> DeviceCommands::run(std::string_view command,
-                                        std::string_view operand,
+                                        const std::vector<std::string>& operands,
                                         Duration timeout) {
   port::PluginCommand process;
   for (const std::string_view word : {"/bin/sh", "-c", kCommandScript, "sh"})
     process.arguments.emplace_back(word);
   for (const std::string_view word : split(command, ' '))
     process.arguments.emplace_back(word);
-  if (!operand.empty()) process.arguments.emplace_back(operand);
+  process.arguments.insert(process.arguments.end(), operands.begin(), operands.end());
   process.environment.push_back(join(
       {"PATH=", search_path_, search_path_.empty() ? "" : ":", "/usr/sbin:/usr/bin:/sbin:/bin"}));
   process.environment.push_back(join({"RUN_DIR=", run_directory_}));
@@ -96,15 +121,31 @@ Result<std::string> DeviceCommands::run(std::string_view command,
   return fail(Code::kUnavailable, join({command, ": ", cause}));
 }
 
-Result<BootSlots> DeviceCommands::read_slots() {
-  return parse_rauc_status(TRY(run("rauc status", "--output-format=shell", kDeviceCommandTimeout)));
+Result<BootSlots> DeviceCommands::read_slots(std::string_view rauc_config) {
+  const std::string status =
+      TRY(run("rauc status", {"--output-format=shell"}, kDeviceCommandTimeout));
+  BootSlots slots = TRY(parse_rauc_status(status));
+  const std::optional<BootAttempts> attempts = find_boot_attempts(rauc_config, slots.boot_name);
+  if (!slots.is_good || slots.boot_name.empty() || !attempts) return slots;
+  const std::vector<std::string>& words = attempts->command;
+  const std::optional<bool> is_marked = attempts->shows_mark(
+      TRY(run(words[0], {words.begin() + 1, words.end()}, kDeviceCommandTimeout)));
+  if (!is_marked) return fail(Code::kUnavailable, words[0] + " shows no number of boot attempts");
+  slots.is_good = *is_marked;
+  return slots;
+}
+
+Result<std::string> DeviceCommands::read_detailed_status() {
+  return run("rauc status", {"--output-format=shell", "--detailed"}, kDeviceCommandTimeout);
 }
 
 Result<> DeviceCommands::perform(DeviceAction action, std::string_view bundle) {
   const char* command = command_of(action);
   ASSERT(command != nullptr);
-  const bool installs = action == DeviceAction::kInstall;
-  TRY(run(command, installs ? bundle : "", installs ? kRaucInstallTimeout : kDeviceCommandTimeout));
+  if (action == DeviceAction::kInstall)
+    TRY(run(command, {std::string(bundle)}, kRaucInstallTimeout));
+  else
+    TRY(run(command, {}, kDeviceCommandTimeout));
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include <initializer_list>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "node/update/update_steps.h"
 #include "port/plugin_host.h"
@@ -12,7 +13,9 @@
 namespace coracle::node {
 
 Result<BootSlots> parse_rauc_status(std::string_view text);  // of --output-format=shell
-std::string_view command_failure(std::string_view output);   // the line that has the cause
+// What RAUC knows of the last installation into the booted slot; the text is that of --detailed.
+std::string installation_details(std::string_view text);
+std::string_view command_failure(std::string_view output);  // the line that has the cause
 
 class DeviceCommands {
  public:
@@ -23,11 +26,14 @@ class DeviceCommands {
         search_path_(search_path),
         run_directory_(run_directory) {}
 
-  Result<BootSlots> read_slots();
+  Result<BootSlots> read_slots(std::string_view rauc_config);
+  Result<std::string> read_detailed_status();
   Result<> perform(DeviceAction action, std::string_view bundle);  // those that are commands
 
  private:
-  Result<std::string> run(std::string_view command, std::string_view operand, Duration timeout);
+  Result<std::string> run(std::string_view command,
+                          const std::vector<std::string>& operands,
+                          Duration timeout);
 
   port::PluginRunner& runner_;
   std::string_view search_path_;

@@ -27,6 +27,7 @@ class UpdateStepper {
     const bool has_result = report_.state == UpdateState::kUpdated
                                 ? report_.attempt.has_bundle_of(order_.attempt)
                                 : report_.state == UpdateState::kFailed && is_current();
+    if (has_result && report_.state == UpdateState::kUpdated) return watch_slot();
     return order_.wants_bundle() && !has_result ? prepare() : UpdateWait::kForOrder;
   }
 
@@ -54,6 +55,13 @@ class UpdateStepper {
     return static_cast<bool>(slots);
   }
 
+  // Why the device may not stay on the running slot. With EFI, a slot on trial can be called good.
+  std::string slot_problem() const {
+    if (!slots_.is_good) return std::string(kSlotOnTrial);
+    if (!slots_.boots_another()) return {};
+    return join({kSlotOnTrial, ": the next boot starts ", slots_.primary});
+  }
+
   UpdateWait prepare() {
     const bool is_new = !is_current() || report_.state < UpdateState::kDownloading;
     report_.attempt = order_.attempt;
@@ -63,12 +71,24 @@ class UpdateStepper {
       return UpdateWait::kRetryLater;
     }
     if (is_new) {
+      const Result<std::optional<SlotRecord>> record = device_.read_record();
+      if (!record) {
+        enter(UpdateState::kUnsupported, record.error().message);
+        return UpdateWait::kRetryLater;
+      }
+      if (*record && (*record)->digest == order_.attempt.digest &&
+          (*record)->retry >= order_.attempt.retry && !slots_.boots_another()) {
+        report_.boot_id = progress_.boot_id;
+        report_.slot = (*record)->former_slot;
+        return enter(UpdateState::kVerifying);
+      }
       enter(UpdateState::kDownloading);
       return UpdateWait::kRetrySoon;
     }
     const bool has_bundle = report_.state == UpdateState::kDownloaded;
     // The installation would overwrite the only good slot.
-    if (has_bundle && !slots_.is_good) return enter(UpdateState::kDownloaded, kSlotOnTrial);
+    if (has_bundle && !slot_problem().empty())
+      return enter(UpdateState::kDownloaded, slot_problem());
     if (has_bundle && !order_.is_turn()) return enter(UpdateState::kDownloaded);
     // Before an installation this checks the file again: it may have waited for weeks.
     if (const Result<> stored = device_.perform(DeviceAction::kDownload); !stored) {
@@ -77,7 +97,7 @@ class UpdateStepper {
           join({"cannot download the bundle: ", stored.error().message}));
       return UpdateWait::kRetryLater;
     }
-    if (!has_bundle) return enter(UpdateState::kDownloaded, slots_.is_good ? "" : kSlotOnTrial);
+    if (!has_bundle) return enter(UpdateState::kDownloaded, slot_problem());
     report_.boot_id = progress_.boot_id;
     report_.slot = slots_.booted;
     progress_.install_retries = 0;
@@ -115,6 +135,12 @@ class UpdateStepper {
   UpdateWait cancel() {
     if (slots_.primary != slots_.booted && !perform(DeviceAction::kDeactivate))
       return UpdateWait::kRetrySoon;
+    // With EFI, a slot that is marked bad can still be that of BootNext.
+    if (!read_slots()) return UpdateWait::kRetrySoon;
+    if (slots_.boots_another() && !(perform(DeviceAction::kActivateBooted) && read_slots()))
+      return UpdateWait::kRetrySoon;
+    if (slots_.boots_another())
+      return enter(UpdateState::kCancelling, join({"RAUC still boots slot ", slots_.primary}));
     perform(DeviceAction::kUnlock);  // It fails if another server has the lock.
     return enter(UpdateState::kDownloaded);
   }
@@ -124,13 +150,26 @@ class UpdateStepper {
     if (!report_.attempt.has_bundle_of(order_.attempt)) return enter(UpdateState::kNone);
     if (!perform(DeviceAction::kCheckHealth))
       return enter(UpdateState::kVerifying, report_.problem);
-    return slots_.is_good ? enter(UpdateState::kUpdated)
-                          : enter(UpdateState::kVerifying, kSlotOnTrial);
+    if (!slot_problem().empty()) return enter(UpdateState::kVerifying, slot_problem());
+    const Result<> recorded =
+        device_.write_record({report_.attempt.digest, order_.attempt.retry, report_.slot});
+    return recorded ? enter(UpdateState::kUpdated)
+                    : enter(UpdateState::kVerifying, recorded.error().message);
+  }
+
+  // This step runs at each start, so it notices a boot loader that falls back after all.
+  UpdateWait watch_slot() {
+    if (!read_slots()) return UpdateWait::kRetrySoon;
+    if (slots_.booted != report_.slot) return enter(UpdateState::kUpdated);
+    report_.attempt = order_.attempt;
+    return report_roll_back();
   }
 
   UpdateWait report_roll_back() {
     std::string cause = device_.read_trial_log();
     if (cause.empty() && report_.state == UpdateState::kVerifying) cause = report_.problem;
+    if (cause.empty() && report_.state == UpdateState::kUpdated)
+      cause = "the new firmware was healthy, but the device has not stayed on it";
     if (cause.empty()) cause = "the new firmware did not reach the cluster";
     return enter(UpdateState::kFailed, join({"rolled back to slot ", slots_.booted, ": ", cause}));
   }

@@ -3,6 +3,7 @@
 // device and gives the next report. The caller stores that before it calls again.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "api/update/node_update.h"
@@ -11,8 +12,18 @@ namespace coracle::node {
 
 struct BootSlots {
   std::string booted;
-  std::string primary;   // that the next boot starts; empty: not known
-  bool is_good = false;  // of the booted one
+  std::string primary;         // that the next boot starts; empty: not known
+  bool is_good = false;        // The booted one has passed its trial.
+  std::string boot_name = {};  // of the booted one
+
+  bool boots_another() const { return !primary.empty() && primary != booted; }
+};
+
+// The bundle that a plan has installed in a slot.
+struct SlotRecord {
+  std::string digest;
+  int64_t retry = 0;
+  std::string former_slot;
 };
 
 enum class DeviceAction : uint8_t {
@@ -20,6 +31,7 @@ enum class DeviceAction : uint8_t {
   kRemoveBundles,
   kInstall,
   kDeactivate,  // the slot that is not booted
+  kActivateBooted,
   kLock,
   kUnlock,
   kReboot,
@@ -31,6 +43,8 @@ class UpdateDevice {
  public:
   virtual Result<BootSlots> read_slots() = 0;
   virtual Result<> perform(DeviceAction action) = 0;
+  virtual Result<std::optional<SlotRecord>> read_record() = 0;  // of the booted slot
+  virtual Result<> write_record(const SlotRecord& record) = 0;
   virtual std::string read_trial_log() = 0;  // what the firmware says about a roll-back
 
  protected:

@@ -7,6 +7,7 @@
 #include "base/log_problems.h"
 #include "node/update/bundle_origin.h"
 #include "node/update/device_commands.h"
+#include "node/update/slot_records.h"
 
 namespace coracle::node {
 namespace {
@@ -93,7 +94,39 @@ class Updater::StepJob final : public port::Job, UpdateDevice, RoleListener {
   void done() override { session_.on_step_done(progress_, wait_); }
 
  private:
-  Result<BootSlots> read_slots() override { return commands_.read_slots(); }
+  struct Installation {
+    std::string slot;
+    std::string fingerprint;
+  };
+
+  Result<BootSlots> read_slots() override {
+    for (const char* directory : {"/etc", "/run", "/usr/lib"}) {  // RAUC's order
+      if (const Result<std::string> config =
+              disk_.read_file(join({directory, "/rauc/system.conf"})))
+        return commands_.read_slots(*config);
+    }
+    return commands_.read_slots({});
+  }
+
+  // RAUC keeps no status for some kinds of slots, so the firmware's own version counts too.
+  Result<Installation> read_installation() {
+    const std::string status = TRY(commands_.read_detailed_status());
+    const BootSlots slots = TRY(parse_rauc_status(status));
+    const Result<std::string> release = disk_.read_file("/etc/os-release");
+    return Installation{slots.booted, installation_details(status) +
+                                          std::to_string(release ? crc32c(*release) : 0)};
+  }
+
+  Result<std::optional<SlotRecord>> read_record() override {
+    if (!disk_.stat(options_.records_file)) return std::optional<SlotRecord>();
+    const Installation booted = TRY(read_installation());
+    return read_slot_record(disk_, options_.records_file, booted.slot, booted.fingerprint);
+  }
+
+  Result<> write_record(const SlotRecord& record) override {
+    const Installation booted = TRY(read_installation());
+    return write_slot_record(disk_, options_.records_file, booted.slot, booted.fingerprint, record);
+  }
 
   Result<> perform(DeviceAction action) override {
     if (action == DeviceAction::kDownload) return download();

@@ -16,7 +16,8 @@ namespace coracle::node {
 struct UpdateOptions {
   std::string node_name;
   std::string boot_id;
-  std::string directory;  // of the bundle
+  std::string directory;     // of the bundle
+  std::string records_file;  // slot_records.h
   std::string run_directory;
   std::string search_path;  // $PATH
 };

@@ -84,6 +84,14 @@ class UpdatePlanner : public ::testing::Test {
   FleetDecision decision_;
 };
 
+TEST_F(UpdatePlanner, AnUpdatedCanaryThatFallsBackStopsThePlan) {
+  add_nodes("c1 a1");
+  reboot("c1");
+  EXPECT_EQ(finish("c1"), "a1");
+  EXPECT_EQ(report("c1", State::kFailed, "rolled back"), "");
+  EXPECT_EQ(status(), "Stopped 0/2 c1: rolled back");
+}
+
 TEST_F(UpdatePlanner, TakesCanariesThenEachServerAloneThenAgents) {
   add_nodes("a1 a2 a3 c1 s1 s2");
   plan().concurrency = 2;

@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "node/update/boot_attempts.h"
 #include "node/update/bundle_origin.h"
 #include "node/update/device_commands.h"
 
@@ -20,12 +21,19 @@ class UpdateSteps : public ::testing::Test, UpdateDevice {
   UpdateSteps() { order_.attempt = {"plan", "sha256:" + std::string(64, 'a')}; }
 
   Result<BootSlots> read_slots() override { return slots_; }
+  Result<std::optional<SlotRecord>> read_record() override {
+    return slots_.booted == "B" ? record_ : std::nullopt;
+  }
+  Result<> write_record(const SlotRecord& record) override {
+    record_ = record;
+    return {};
+  }
   std::string read_trial_log() override { return {}; }
   Result<> perform(DeviceAction action) override {
     if (action == failing_) return fail(Code::kUnavailable, "refused");
     done_.push_back(action);
     if (action == DeviceAction::kInstall && activates_) slots_.primary = "B";
-    if (action == DeviceAction::kDeactivate) slots_.primary = slots_.booted;
+    if (action == deactivated_by_) slots_.primary = slots_.booted;
     return {};
   }
 
@@ -44,12 +52,20 @@ class UpdateSteps : public ::testing::Test, UpdateDevice {
     slots_ = {slot, "A", slot == "A"};
     progress_.boot_id += "x";
   }
+  void update() {
+    follow(Step::kReboot);
+    boot("B");
+    slots_ = {"B", "B", true};
+    ASSERT_EQ(follow(Step::kReboot), State::kUpdated);
+  }
   int64_t count(DeviceAction action) const { return std::ranges::count(done_, action); }
 
   api::UpdateOrder order_;
   UpdateProgress progress_;
   BootSlots slots_{"A", "A", true};
   bool activates_ = true;
+  DeviceAction deactivated_by_ = DeviceAction::kDeactivate;
+  std::optional<SlotRecord> record_;
   std::optional<DeviceAction> failing_;
   std::vector<DeviceAction> done_;
 };
@@ -61,6 +77,9 @@ TEST_F(UpdateSteps, NeedsHealthAndAGoodSlot) {
   boot("B");
   EXPECT_EQ(follow(Step::kReboot), State::kVerifying);
   slots_.is_good = true;
+  EXPECT_EQ(follow(Step::kReboot), State::kVerifying);
+  EXPECT_TRUE(progress_.report.problem.ends_with("the next boot starts A"));
+  slots_.primary = "B";
   failing_ = DeviceAction::kCheckHealth;
   EXPECT_EQ(follow(Step::kReboot), State::kVerifying);
   failing_.reset();
@@ -120,6 +139,55 @@ TEST_F(UpdateSteps, RepeatsOnlyAnInterruptedInstallation) {
 TEST_F(UpdateSteps, DoesNotRebootIntoTheSameSlot) {
   activates_ = false;
   EXPECT_EQ(follow(Step::kReboot), State::kFailed);
+}
+
+TEST_F(UpdateSteps, ReportsALateFallBack) {
+  update();
+  EXPECT_EQ(follow(Step::kUpdated), State::kUpdated);
+  boot("A");
+  EXPECT_EQ(follow(Step::kUpdated), State::kFailed);
+  EXPECT_TRUE(progress_.report.problem.starts_with("rolled back to slot A"));
+}
+
+TEST_F(UpdateSteps, DoesNotInstallTheRunningBundleAgainUnlessRetryIsHigher) {
+  update();
+  follow(Step::kNone);
+  order_.attempt.plan_uid = "second";
+  EXPECT_EQ(follow(Step::kDownload), State::kUpdated);
+  EXPECT_EQ(count(DeviceAction::kInstall), 1);
+  follow(Step::kNone);
+  order_.attempt.retry = 1;
+  EXPECT_EQ(follow(Step::kDownload), State::kDownloaded);
+}
+
+TEST_F(UpdateSteps, CancelsOnlyWhenTheBootLoaderAgrees) {
+  follow(Step::kInstall);
+  deactivated_by_ = DeviceAction::kReboot;
+  EXPECT_EQ(follow(Step::kHold), State::kCancelling);
+  EXPECT_EQ(progress_.report.problem, "RAUC still boots slot B");
+  deactivated_by_ = DeviceAction::kActivateBooted;
+  EXPECT_EQ(follow(Step::kHold), State::kDownloaded);
+}
+
+TEST(BootAttempts, ShowWhetherTheFirmwareHasMarkedTheSlot) {
+  EXPECT_FALSE(find_boot_attempts("[system]\nbootloader=grub\n[slot.a.0]\nbootloader=uboot", "A"));
+  const auto usual = find_boot_attempts("[system]\r\nbootloader = uboot\r\n", "B");
+  ASSERT_TRUE(usual);
+  EXPECT_EQ(usual->command, (std::vector<std::string>{"fw_printenv", "BOOT_B_LEFT"}));
+  EXPECT_EQ(usual->shows_mark("BOOT_B_LEFT=2\n"), false);
+  EXPECT_EQ(usual->shows_mark("BOOT_B_LEFT=3\n"), true);
+  EXPECT_EQ(usual->shows_mark("BOOT_B_LEFT=a\n"), true);
+  EXPECT_EQ(usual->shows_mark("BOOT_B_LEFT=\n"), std::nullopt);
+  const auto barebox = find_boot_attempts(
+      "[system]\nbootloader=barebox\nbarebox-statename=s\nboot-attempts=2\nboot-attempts-primary="
+      "12",
+      "x");
+  ASSERT_TRUE(barebox);
+  EXPECT_EQ(barebox->command,
+            (std::vector<std::string>{"barebox-state", "-g", "bootstate.x.remaining_attempts", "-n",
+                                      "s"}));
+  EXPECT_EQ(barebox->shows_mark("11\n"), false);
+  EXPECT_EQ(barebox->shows_mark("2\n"), true);
 }
 
 TEST(RaucStatus, NeedsABootedSlot) {
