@@ -10,6 +10,11 @@ install -d "$1/boot"
 install -D -m 0644 "$board/config.yaml" "$1/etc/coracle/config.yaml"
 # The random seed is saved on the data partition, which S05partitions mounts.
 [ ! -e "$1/etc/init.d/S01seedrng" ] || mv "$1/etc/init.d/S01seedrng" "$1/etc/init.d/S06seedrng"
+# Anybody can reach the console of a device in the field. That of an emulator is its owner's.
+case $2 in
+qemu-*) ;;
+*) sed -i 's/^root::/root:*:/' "$1/etc/shadow" ;;
+esac
 # Logins on further consoles.
 if [ -e "$board/inittab" ] && logins=$(grep -v '^#' "$board/inittab" | grep -vxFf "$1/etc/inittab"); then
 	echo "$logins" >> "$1/etc/inittab"
