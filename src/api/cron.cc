@@ -67,7 +67,7 @@ std::optional<Bits> part(std::string_view text, const Range& range) {
   if (slash != std::string_view::npos) {
     const std::optional<uint64_t> given = parse_unsigned(text.substr(slash + 1));
     if (!given || *given == 0) return std::nullopt;
-    step = *given;
+    step = std::min<uint64_t>(*given, 64);  // All larger ones select only the first value.
     if (step > 1) bits.star = false;
   }
   if (from > to) return std::nullopt;

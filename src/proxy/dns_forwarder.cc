@@ -45,7 +45,8 @@ size_t place_of(std::string_view key) {
 std::vector<std::string> search_domains_in(std::string text) {
   std::ranges::replace(text, '\t', ' ');
   std::vector<std::string> domains;
-  for (const std::string_view line : split(text, '\n')) {
+  for (const std::string_view whole : split(text, '\n')) {
+    const std::string_view line = whole.substr(0, whole.find_first_of("#;"));
     if (!line.starts_with("search ") && !line.starts_with("domain ")) continue;
     domains.clear();
     for (const std::string_view word : split(trim(line.substr(7)), ' ')) {

@@ -232,6 +232,10 @@ std::optional<uint32_t> seconds_to_keep(std::string_view message) {
   return whole ? least : std::nullopt;
 }
 
+void mark_truncated(std::string& message) {
+  message[2] = static_cast<char>(message[2] | 0x02);  // TC
+}
+
 std::vector<DnsRecord> addresses_in(std::string_view message) {
   std::vector<DnsRecord> found;
   for_each_record(message, [&](int section, const DnsRecordHead& head) {

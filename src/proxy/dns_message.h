@@ -92,6 +92,7 @@ std::string encode_question(const DnsQuery& query, uint16_t id);
 bool answers_question(std::string_view message, const DnsQuestion& question, uint16_t id);
 uint8_t rcode_of(std::string_view message);
 bool is_truncated(std::string_view message);
+void mark_truncated(std::string& message);
 // The message as if it had been made for `query`, its TTLs lowered by `age_seconds`. Empty: it is
 // malformed. Longer than `bytes_max`: header and question only, with TC.
 std::string readdress(std::string_view message,

@@ -249,7 +249,9 @@ void DnsServer::answer_forwarded(const Waiting& waiting, std::string_view messag
   DnsAnswer answer{static_cast<Rcode>(rcode_of(message)), false, waiting.aliases, {}, {}};
   for (DnsRecord& record : addresses_in(message))
     answer.answers.push_back(std::move(record));
-  reply(waiting.asker, encode_answer(waiting.query, answer, room));
+  std::string bytes = encode_answer(waiting.query, answer, room);
+  if (is_truncated(message)) mark_truncated(bytes);
+  reply(waiting.asker, bytes);
 }
 
 // A name that needs none of the node's name servers, with one of the node's search domains behind

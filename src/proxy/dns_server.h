@@ -10,13 +10,14 @@
 #include <string>
 #include <vector>
 
+#include "api/ports.h"
 #include "proxy/dns_forwarder.h"
 #include "proxy/dns_zone.h"
 
 namespace coracle::proxy {
 
 inline constexpr uint16_t kDnsPort = 53;
-inline constexpr uint16_t kDnsListenPort = 10053;
+using api::kDnsListenPort;
 
 struct DnsServerOptions {
   Ip gateway;  // of this node's pods

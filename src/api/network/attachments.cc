@@ -60,16 +60,37 @@ std::optional<bool> is_valid_selection_field(json::Node field) {
   return std::nullopt;
 }
 
-Result<> check_selection(json::Node network) {
+// Multus reads keys in any case, and has a second name for `interface`.
+void normalize_selection(json::Node network) {
   for (const json::Node field : network) {
-    if (field.is_null() || field.string("-").empty()) {  // Go writes these for absent fields.
-      network.remove_child(field);
-      continue;
-    }
+    const std::string key = lower_case(field.key());
+    const std::string_view name = key == "interfacerequest" ? "interface"
+                                  : key == "portmappings"   ? "portMappings"
+                                                            : std::string_view(key);
+    // Go writes these for absent fields.
+    const bool is_absent = field.is_null() || field.string("-").empty();
+    if (!is_absent && name == field.key()) continue;
+    if (!is_absent && !network[name]) network.set(name, field);
+    network.remove_child(field);
+  }
+  std::string mac(network["mac"].string());
+  std::ranges::replace(mac, '-', ':');
+  if (!mac.empty()) network.set("mac", std::string_view(mac));
+}
+
+// Keys that Multus ignores are removed, and added to `ignored`.
+Result<> check_selection(json::Node network, std::string& ignored) {
+  normalize_selection(network);
+  for (const json::Node field : network) {
     const std::optional<bool> is_valid = is_valid_selection_field(field);
-    if (!is_valid) return bad_network("unsupported field", field.key());
-    if (!*is_valid)
+    if (is_valid && !*is_valid)
       return bad_network(join({"invalid ", field.key()}), field.string(json::write(field)));
+    if (is_valid) continue;
+    if (has_word("infiniband-guid deviceid ipam-claim-reference", ' ', field.key()))
+      return bad_network("unsupported field", field.key());
+    if (ignored.size() < 200)
+      ignored += bad_network(ignored.empty() ? "" : ",", field.key()).message;
+    network.remove_child(field);
   }
   if (!network["name"]) return fail(Code::kBadRequest, "each network needs a name");
   return {};
@@ -92,7 +113,10 @@ json::Node parse_short_selection(std::string_view text, json::Tree& tree) {
   return all;
 }
 
-Result<json::Node> parse_selection(std::string_view text, std::string_view ns, json::Tree& tree) {
+Result<json::Node> parse_selection(std::string_view text,
+                                   std::string_view ns,
+                                   json::Tree& tree,
+                                   std::string& ignored) {
   if (text.size() > kNetworkTextBytesMax) return fail(Code::kTooLarge, "larger than 16 KiB");
   const bool is_json = text.find_first_of("[{\"") != text.npos;
   const json::Node all = is_json ? TRY(tree.parse(text)) : parse_short_selection(text, tree);
@@ -102,7 +126,7 @@ Result<json::Node> parse_selection(std::string_view text, std::string_view ns, j
   int number = 0;
   int default_routes = 0;
   for (const json::Node network : all) {
-    TRY(check_selection(network));
+    TRY(check_selection(network, ignored));
     ++number;
     if (!network["namespace"]) network.set("namespace", ns);
     if (!network["interface"]) network.set("interface", "net" + std::to_string(number));
@@ -176,12 +200,14 @@ bool asks_for_networks(json::Node pod) {
          !annotations[kDefaultNetworkAnnotation].string().empty();
 }
 
-Result<json::Node> selected_networks(json::Node pod, json::Tree& tree) {
+Result<json::Node> selected_networks(json::Node pod, json::Tree& tree, std::string* ignored) {
+  std::string unwanted;
   const json::Node annotations = pod["metadata"]["annotations"];
   if (!annotations[kDefaultNetworkAnnotation].string().empty())
     return bad_network("unsupported annotation", kDefaultNetworkAnnotation);
   return parse_selection(annotations[kNetworksAnnotation].string(),
-                         pod["metadata"]["namespace"].string(), tree)
+                         pod["metadata"]["namespace"].string(), tree,
+                         ignored != nullptr ? *ignored : unwanted)
       .with(kNetworksAnnotation);
 }
 

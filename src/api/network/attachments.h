@@ -30,7 +30,10 @@ bool is_attachment_kind(const Kind& kind);
 
 bool asks_for_networks(json::Node pod);
 // The annotation in its JSON form, checked. Each element has a name, a namespace and an interface.
-Result<json::Node> selected_networks(json::Node pod, json::Tree& tree);
+// `ignored` gets the keys that have no effect, each quoted after a space.
+Result<json::Node> selected_networks(json::Node pod,
+                                     json::Tree& tree,
+                                     std::string* ignored = nullptr);
 std::vector<Key> attachments_of(json::Node pod);  // none if the annotation is invalid
 
 // spec.config as a CNI configuration list with a name, checked.

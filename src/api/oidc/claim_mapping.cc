@@ -29,6 +29,12 @@ bool has_audience(json::Node stated, json::Node accepted) {
 }
 
 // All expressions for one token share one cost limit.
+// These texts become headers of requests to aggregated API servers, which trim them.
+bool is_header_text(std::string_view text) {
+  return trim(text) == text &&
+         std::ranges::none_of(text, [](char c) { return static_cast<uint8_t>(c) < ' '; });
+}
+
 class ClaimMapper {
  public:
   ClaimMapper(const AuthenticationConfig& config, json::Node claims)
@@ -80,7 +86,6 @@ cel::Value ClaimMapper::value_of(json::Node mapping) {
                                         : cel::Value();
 }
 
-// These texts become headers of requests to aggregated API servers, which trim them.
 Result<std::string> ClaimMapper::text_of(json::Node mapping, const cel::Value& value) {
   const std::string_view what = mapping["key"].string(mapping.key());
   if (value.type != cel::Type::kString)
@@ -90,8 +95,7 @@ Result<std::string> ClaimMapper::text_of(json::Node mapping, const cel::Value& v
   std::string text = join({mapping["prefix"].string(), value.text()});
   bytes_ += text.size() + what.size() + 32;
   if (bytes_ > kMappedBytesMax) return refused_token({"the user's attributes exceed 128 KiB"});
-  if (trim(text) != text ||
-      std::ranges::any_of(text, [](char c) { return static_cast<uint8_t>(c) < ' '; }))
+  if (!is_header_text(text))
     return refused_token({what, ": the value has a control character or surrounding spaces"});
   return text;
 }
@@ -102,6 +106,10 @@ Result<std::vector<std::string>> ClaimMapper::texts_of(json::Node mapping) {
   std::vector<std::string> texts;
   for (cel::Elements each(evaluation_, list); each.next();) {
     if (each.value.type == cel::Type::kNull) continue;
+    // One odd name in a directory must not lock its members out of their other groups.
+    if (each.value.type == cel::Type::kString &&
+        !is_header_text(join({mapping["prefix"].string(), each.value.text()})))
+      continue;
     std::string text = TRY(text_of(mapping, each.value));
     if (!text.empty()) texts.push_back(std::move(text));
   }

@@ -10,7 +10,6 @@ namespace coracle::api {
 
 namespace {
 
-constexpr size_t kWebTokenBytesMax = 32 * 1024;
 constexpr size_t kWebKeysMax = 32;
 constexpr size_t kWebKeyBytesMax = 2048;
 constexpr size_t kWebKeysTriedMax = 4;  // Each costs the event loop milliseconds.

@@ -13,6 +13,8 @@ namespace coracle::api {
 inline constexpr std::string_view kWebTokenAlgorithms =
     "RS256,RS384,RS512,ES256,ES384,ES512,PS256,PS384,PS512";
 
+inline constexpr size_t kWebTokenBytesMax = 128 * 1024;
+
 struct WebKey {
   std::string id;         // may be empty
   std::string algorithm;  // likewise

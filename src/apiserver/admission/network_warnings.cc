@@ -5,6 +5,7 @@
 #include "api/network/attachments.h"
 #include "api/network/balancer_annotations.h"
 #include "apiserver/server.h"
+#include "base/bytes.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -20,9 +21,13 @@ std::string network_warning(const ServerOptions& options, const Request& request
   if (is_new_pod && object["spec"]["hostNetwork"].boolean())
     return std::string(api::kNetworksIgnoredOnHost);
   json::Tree tree;
+  std::string ignored;
   const Result<json::Node> parsed =
-      is_new_pod ? api::selected_networks(object, tree) : api::plugin_list(object, tree);
-  return parsed ? std::string() : parsed.error().message;
+      is_new_pod ? api::selected_networks(object, tree, &ignored) : api::plugin_list(object, tree);
+  if (!parsed) return parsed.error().message;
+  return ignored.empty()
+             ? ignored
+             : join({api::kNetworksAnnotation, ": these keys have no effect:", ignored});
 }
 
 }  // namespace

@@ -76,7 +76,8 @@ ProviderKeys* OidcProviders::provider_of(const api::WebToken& token) const {
 }
 
 bool OidcProviders::knows_issuer(std::string_view token) const {
-  return !providers_.empty() && provider_of(api::WebToken(token)) != nullptr;
+  return !providers_.empty() &&
+         (token.size() > api::kWebTokenBytesMax || provider_of(api::WebToken(token)) != nullptr);
 }
 
 bool OidcProviders::has_checked_signature(std::string_view token) const {
@@ -84,6 +85,9 @@ bool OidcProviders::has_checked_signature(std::string_view token) const {
 }
 
 Result<api::OidcUser> OidcProviders::verify(std::string_view token, Lifetime lifetime) {
+  if (token.size() > api::kWebTokenBytesMax)
+    return fail(Code::kUnauthorized,
+                "it is larger than 128 KiB; let the provider list fewer groups");
   const api::WebToken parsed(token);
   ProviderKeys* provider = provider_of(parsed);
   if (provider == nullptr) return fail(Code::kUnauthorized, "its issuer is unknown");

@@ -142,9 +142,12 @@ std::string cni_arguments(json::Node record, json::Node network, std::string_vie
                            ";K8S_POD_NAME=", record["name"].string(),
                            ";K8S_POD_INFRA_CONTAINER_ID=", uid, ";K8S_POD_UID=", uid});
   const json::Node selection = network["selection"];
-  if (selection["mac"] && !any_plugin_takes(network, "mac"))
-    text += join({";MAC=", selection["mac"].string()});
-  if (any_plugin_takes(network, "ips")) return text;
+  if (selection["mac"]) text += join({";MAC=", selection["mac"].string()});
+  // host-local refuses a list here, so it is left out if every IPAM plugin gets the capability.
+  bool needs_addresses = !any_plugin_takes(network, "ips");
+  for (const json::Node plugin : network["plugins"])
+    needs_addresses = needs_addresses || (plugin["ipam"] && !plugin["runtimeConfig"]["ips"]);
+  if (!needs_addresses) return text;
   for (const json::Node ip : selection["ips"])
     text += join({ip == selection["ips"].first() ? ";IP=" : ",", ip.string()});
   return text;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/search.h"
 #include "json/strict.h"
 #include "node/device/cdi_edits.h"
 
@@ -62,6 +63,11 @@ Result<std::vector<std::string>> CdiSearch::run(const std::vector<std::string>& 
     for (const std::string& name : *listed) {
       if (name.ends_with(".json") || name.ends_with(".yaml"))
         TRY(search_file(join({directories[i], "/", name}), overriding));
+      else if (const std::string lower = lower_case(name);
+               skipped_.size() < 512 &&
+               (contains(lower, ".json") || contains(lower, ".yaml") || contains(lower, ".yml")))
+        skipped_ += join(
+            {"; skipped ", directories[i], "/", name, ": its name must end with .json or .yaml"});
     }
   }
   for (size_t i = 0; i < names_.size(); ++i) {

@@ -35,7 +35,7 @@ Resolver parse_resolver(std::string_view text) {
   if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);  // a byte order mark
   Resolver resolver;
   for (const std::string_view line : split(text, '\n')) {
-    std::vector<std::string> parts = words(line);
+    std::vector<std::string> parts = words(line.substr(0, line.find_first_of("#;")));
     if (parts.size() < 2) continue;
     const std::string key = parts.front();
     parts.erase(parts.begin());

@@ -15,29 +15,44 @@ constexpr std::string_view kDrbdSetup = "drbdsetup-84";
 constexpr const char* kDrbdHelperPath = "/sys/module/drbd/parameters/usermode_helper";
 // With any other answer of the helper, DRBD might resume writes by itself.
 constexpr std::string_view kDrbdHelper = "/bin/true";
+constexpr std::string_view kOtherDrbd = "the DRBD module is not the kernel's own, version 8.4";
 constexpr int64_t kExt4BlockBytes = 4096;
 
 // Of DRBD as it is loaded.
 std::string_view module_obstacle(port::Disk& disk, const std::string& status) {
-  if (!status.starts_with("version: 8.4"))
-    return "the DRBD module is not the kernel's own, version 8.4";
+  // DRBD 9 can present itself as 8.4, and then adds its real version.
+  if (!status.starts_with("version: 8.4") || contains(status, "core: ") ||
+      contains(status, "compat 8.4"))
+    return kOtherDrbd;
   const Result<std::string> helper = disk.read_file(kDrbdHelperPath);
   const bool is_foreign = contains(status, " cs:") && (!helper || trim(*helper) != kDrbdHelper);
   return is_foreign ? "another program uses DRBD" : "";
 }
 
-bool has_drbd_module(port::Disk& disk) {
+// Of the module that modprobe would load.
+std::string_view unloaded_module_obstacle(port::Disk& disk) {
   const Result<std::string> release = disk.read_file("/proc/sys/kernel/osrelease");
-  if (!release) return false;
-  const std::string modules = join({"/lib/modules/", trim(*release)});
-  return disk.stat(modules + "/kernel/drivers/block/drbd") || disk.stat(modules + "/drbd.ko");
+  const std::string modules = join({"/lib/modules/", release ? trim(*release) : ""});
+  // An added module takes precedence, and only version 9 has transports.
+  for (const char* added : {"/updates", "/updates/dkms", "/extra", "/extra/drbd",
+                            "/weak-updates/drbd", "/kernel/drivers/block/drbd"}) {
+    const Result<std::vector<std::string>> names = disk.list(modules + added);
+    for (size_t i = 0; names && i < names->size(); ++i) {
+      if ((*names)[i].starts_with("drbd_transport_")) return kOtherDrbd;
+    }
+  }
+  if (disk.stat(modules + "/kernel/drivers/block/drbd") || disk.stat(modules + "/drbd.ko"))
+    return {};
+  return "the kernel has no DRBD (CONFIG_BLK_DEV_DRBD)";
 }
 
 }  // namespace
 
 std::string drbd_obstacle(port::Disk& disk, port::BlockDevices& devices) {
   const Result<std::string> status = disk.read_file(kDrbdStatusPath);
-  if (!status && !has_drbd_module(disk)) return "the kernel has no DRBD (CONFIG_BLK_DEV_DRBD)";
+  if (const std::string_view obstacle = status ? "" : unloaded_module_obstacle(disk);
+      !obstacle.empty())
+    return std::string(obstacle);
   if (!devices.has_program(kDrbdSetup) || !devices.has_program("drbdmeta"))
     return "drbdsetup-84 and drbdmeta are not installed (drbd-utils)";
   if (!devices.has_program("mke2fs")) return "mke2fs is not installed (e2fsprogs)";

@@ -32,6 +32,9 @@ TEST(NetworkSelection, BothFormsGetANamespaceAndAnInterface) {
   EXPECT_EQ(selection_of(R"( [{"namespace":"p","name":"123","interface":"can0"},
                               {"name":"b","namespace":"","cni-args":null}])"),
             wanted);
+  EXPECT_EQ(
+      selection_of(R"([{"Name":"a","interfaceRequest":"can0","mac":"02-00-00-00-00-01","x":1}])"),
+      selection_of(R"([{"mac":"02:00:00:00:00:01","name":"a","interface":"can0"}])"));
   EXPECT_EQ(selection_of(" "), "[]");
   EXPECT_EQ(selection_of("[]"), "[]");
 }
@@ -49,7 +52,7 @@ TEST(NetworkSelection, NamesWhatIsWrong) {
       {R"([{"name":"a","mac":"02:00:00:00:00:01;IP=x"}])",
        R"(invalid mac "02:00:00:00:00:01;IP=x")"},
       {R"([{"name":"a","ips":"192.0.2.1"}])", R"(invalid ips "192.0.2.1")"},
-      {R"([{"name":"a","deviceID":"1"}])", R"(unsupported field "deviceID")"},
+      {R"([{"name":"a","deviceID":"1"}])", R"(unsupported field "deviceid")"},
       {R"([{"name":"a","default-route":[]},{"name":"b","default-route":[]}])",
        "only one network can have default-route"},
       {std::string(20000, ','), "larger than 16 KiB"}};

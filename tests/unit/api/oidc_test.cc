@@ -54,7 +54,7 @@ TEST(Oidc, MapsAndRefusesClaims) {
       {groups, "sub: 'system:node:a'", "reserved"},
       {groups, "sub: kube-apiserver-kubelet-client", "reserved"},
       {groups, "sub: ' system:node:a'", "spaces"},
-      {groups, R"(sub: a, g: ["x\r\ny"])", "control character"},
+      {groups, R"(sub: a, g: ["x\r\ny", "late ", z])", "<a||o:z,>"},
       {groups, "sub: a", "<a||>"},
       {groups, "sub: a, g: x", "<a||o:x,>"},
       {groups, "sub: a, g: [x, '', z], jti: j",

@@ -160,6 +160,16 @@ Result<http::ResponseHead> RegistrySession::request(std::string_view method,
   return std::move(response->head);
 }
 
+Result<http::ResponseHead> RegistrySession::request_link(std::string_view target,
+                                                         const std::vector<http::Header>& headers) {
+  const http::Url url = TRY(http::resolve_url(TRY(http::parse_url(last_location_)), target));
+  if (url.origin() != endpoint_.base.origin())
+    return request_foreign(url.origin() + url.target, headers);
+  Response response = TRY(send_patiently({"GET", url, headers}));
+  if (response.head.status / 100 != 2) return status_error(response);
+  return std::move(response.head);
+}
+
 // The image chooses the URL, so an error must not quote what that host has answered.
 Result<http::ResponseHead> RegistrySession::request_foreign(
     std::string_view url, const std::vector<http::Header>& headers) {

@@ -49,6 +49,9 @@ class RegistrySession final : http::TlsPolicy {
   Result<http::ResponseHead> request(std::string_view method,
                                      std::string_view path,
                                      const std::vector<http::Header>& headers);
+  // A GET of the target of a Link header in the last response.
+  Result<http::ResponseHead> request_link(std::string_view target,
+                                          const std::vector<http::Header>& headers);
   // A GET of one of a foreign layer's URLs, or of last_location().
   Result<http::ResponseHead> request_foreign(std::string_view url,
                                              const std::vector<http::Header>& headers);

@@ -3,6 +3,7 @@
 
 #include "api/pod/image_name.h"
 #include "base/bytes.h"
+#include "base/search.h"
 #include "node/image/archive_files.h"
 #include "node/image/registry/registry_session.h"
 #include "node/image/store_paths.h"
@@ -14,7 +15,8 @@ namespace {
 
 constexpr size_t kSignatureDocumentBytesMax = 256 * 1024;
 constexpr size_t kSignedMessageBytesMax = 4096;
-constexpr size_t kSignatureRequestsMax = 2 * kSignaturesMax + 3;
+constexpr size_t kReferrersPageBytesMax = size_t{2} << 20;  // about 6,000 entries
+constexpr size_t kSignatureRequestsMax = 1024;
 constexpr size_t kArchiveReadsMax = 16384;
 constexpr size_t kArchiveSignaturesMax = 256;
 constexpr std::string_view kBundleType = "application/vnd.dev.sigstore.bundle";
@@ -39,6 +41,8 @@ class SignatureReader {
 
  protected:
   ~SignatureReader() = default;
+  bool is_empty() const { return found_.empty(); }
+  bool is_full() const { return found_.size() >= count_max_; }
   virtual std::string blob(std::string_view digest) = 0;  // empty if it cannot be read
 
  private:
@@ -95,43 +99,78 @@ class RegistrySignatures final : SignatureReader {
  private:
   std::string blob(std::string_view digest) override { return get("blobs/", digest); }
   std::string get(std::string_view directory, std::string_view name);
+  std::string read(Result<http::ResponseHead> head, size_t bytes_max);
+  bool may_request();
+  void read_referrers(std::string_view directory, std::string_view name);
 
   RegistrySession& session_;
   size_t requests_ = 0;
   Result<> outcome_;
 };
 
-// Registries answer a request for what they lack with all sorts of statuses.
-std::string RegistrySignatures::get(std::string_view directory, std::string_view name) {
-  if (!outcome_ || ++requests_ > kSignatureRequestsMax) return {};
-  const Result<http::ResponseHead> head =
-      session_.request("GET", join({directory, name}), accept_manifests());
-  Result<std::string> text =
-      head ? session_.read_document(*head, kSignatureDocumentBytesMax) : head.error();
-  if (text) return std::move(*text);
-  if (head) session_.disconnect();
-  if (is_registry_unreachable(text.error())) outcome_ = std::move(text).error().with("signatures");
+// The target of a header such as `<URL>; rel="next"`.
+std::string_view next_page_link(std::string_view header) {
+  for (const std::string_view link : split(header, '<')) {
+    const size_t end = link.find('>');
+    if (end != link.npos && contains(link.substr(end), "next")) return link.substr(0, end);
+  }
   return {};
 }
 
-// The tag is the OCI specification's substitute for the referrers API. An index under it may
-// misstate the artifact type as that of the empty config.
-Result<> RegistrySignatures::find(std::string_view digest) {
-  const std::string tag = join({"sha256-", digest_hex(digest)});
-  read_manifest(get("manifests/", tag + ".sig"));
-  for (const bool by_tag : {true, false}) {
+bool RegistrySignatures::may_request() {
+  return outcome_ && ++requests_ <= kSignatureRequestsMax;
+}
+
+// Registries answer a request for what they lack with all sorts of statuses.
+std::string RegistrySignatures::read(Result<http::ResponseHead> head, size_t bytes_max) {
+  Result<std::string> text = head ? session_.read_document(*head, bytes_max) : head.error();
+  if (text) return std::move(*text);
+  if (head) session_.disconnect();
+  const bool hides_signatures =
+      text.error().code == Code::kTooLarge && bytes_max == kReferrersPageBytesMax && is_empty();
+  if (is_registry_unreachable(text.error()) || hides_signatures)
+    outcome_ = std::move(text).error().with("signatures");
+  return {};
+}
+
+std::string RegistrySignatures::get(std::string_view directory, std::string_view name) {
+  if (!may_request()) return {};
+  return read(session_.request("GET", join({directory, name}), accept_manifests()),
+              kSignatureDocumentBytesMax);
+}
+
+// An index under the tag may misstate the artifact type as that of the empty config. Its entries
+// then lack their annotations too, so the newest are read first.
+void RegistrySignatures::read_referrers(std::string_view directory, std::string_view name) {
+  for (std::string next; may_request();) {
+    Result<http::ResponseHead> head =
+        next.empty() ? session_.request("GET", join({directory, name}), accept_manifests())
+                     : session_.request_link(next, accept_manifests());
+    next = head ? next_page_link(head->header("link")) : "";
+    std::vector<std::string> digests;
     json::Tree tree;
-    const json::Node index =
-        parse_or_null(tree, by_tag ? get("manifests/", tag) : get("referrers/", digest));
+    const json::Node index = parse_or_null(tree, read(std::move(head), kReferrersPageBytesMax));
     for (const json::Node entry : index["manifests"]) {
       const std::string_view type = entry["artifactType"].string();
       const bool may_sign = type.empty() || type.starts_with(kBundleType) ||
                             type == "application/vnd.oci.empty.v1+json" ||
                             type == "application/vnd.dev.cosign.artifact.sig.v1+json";
       if (may_sign && !is_attestation(entry) && api::is_sha256_digest(entry["digest"].string()))
-        read_manifest(get("manifests/", entry["digest"].string()));
+        digests.emplace_back(entry["digest"].string());
     }
+    tree.clear();
+    for (size_t i = digests.size(); i-- > 0 && !is_full();)
+      read_manifest(get("manifests/", digests[i]));
+    if (next.empty() || is_full()) return;
   }
+}
+
+// The tag is the OCI specification's substitute for the referrers API.
+Result<> RegistrySignatures::find(std::string_view digest) {
+  const std::string tag = join({"sha256-", digest_hex(digest)});
+  read_manifest(get("manifests/", tag + ".sig"));
+  read_referrers("manifests/", tag);
+  read_referrers("referrers/", digest);
   return outcome_;
 }
 
