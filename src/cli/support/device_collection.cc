@@ -97,6 +97,7 @@ bool DeviceCollector::record(const BundleCommand& command) {
   const std::string file = join({node_.empty() ? "cluster" : "nodes/", node_, "/", command.file});
   const Result<int> status =
       call_->is_over() ? call_->exit_status() : fail(Code::kTimeout, "the command did not finish");
+  const bool has_failed = status && *status != 0 && !command.may_fail;
   if (!status) {
     if (call_->status() >= 500 && !node_.empty())
       bundle.report(Bundle::kUnreachable, node_, status.error().message);
@@ -105,7 +106,7 @@ bool DeviceCollector::record(const BundleCommand& command) {
     if (!call_->has_started()) return call_->status() == 403 || call_->status() == 429;
   }
   if (command.command == "member-list") read_members();
-  report_findings(file, status && *status != 0 && !command.may_fail);
+  report_findings(file, has_failed);
   std::string text = bundle.redactor().scrub(call_->output + call_->errors);
   bundle.add_file(file, take_terminal_text(text));
   return true;

@@ -13,6 +13,8 @@ namespace {
 constexpr std::string_view kRedacted = "REDACTED";
 // Shorter values, such as "true" and "8080", occur in every log by chance.
 constexpr size_t kSearchedBytesMin = 6;
+// Those of Secrets are still searched for as whole words, from this length on.
+constexpr size_t kSearchedWordBytesMin = 3;
 // Messages cut long values, so a beginning of this length counts as the value.
 constexpr size_t kSearchedPrefixBytes = 16;
 
@@ -24,9 +26,12 @@ constexpr std::string_view kSearchedMembers = "args command data mountOptions";
 constexpr std::string_view kQuotingReasons =
     "Unhealthy ProbeWarning FailedPostStartHook FailedPreStopHook";
 
+bool is_alphanumeric(char c) {
+  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+}
+
 bool is_token_character(char c) {
-  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '.' ||
-         c == '-' || c == '_';
+  return is_alphanumeric(c) || c == '.' || c == '-' || c == '_';
 }
 
 // Of the JWT, join token or PEM block that `text` begins with; or 0.
@@ -97,7 +102,7 @@ void Redactor::visit(json::Node parent, json::Node node, Treatment treatment) {
   const bool is_token_detail = parent["token-secret"] && key != "token-secret";
   if (treatment == Treatment::kRemoveAndSearch && !is_token_detail) {
     remember(node.string());
-    if (resource_ == "secrets") remember(from_base64(node.string()).value_or(""));
+    if (resource_ == "secrets") remember_secret(from_base64(node.string()).value_or(""));
   }
   replace_string(node, kRedacted);
 }
@@ -113,6 +118,21 @@ void Redactor::remember(std::string_view value) {
     for (const std::string_view each : {line, std::string_view(quoted)})
       values_[std::string(each.substr(0, kSearchedBytesMin))].emplace(each);
   }
+}
+
+void Redactor::remember_secret(std::string_view value) {
+  remember(value);
+  const std::string_view word = trim(value);
+  if (word.size() >= kSearchedWordBytesMin && word.size() < kSearchedBytesMin) words_.emplace(word);
+}
+
+size_t Redactor::word_length(std::string_view text) const {
+  for (size_t length = std::min(text.size(), kSearchedBytesMin - 1);
+       length >= kSearchedWordBytesMin; --length) {
+    const bool ends_word = length == text.size() || !is_alphanumeric(text[length]);
+    if (ends_word && words_.contains(text.substr(0, length))) return length;
+  }
+  return 0;
 }
 
 size_t Redactor::match_length(std::string_view text) const {
@@ -132,7 +152,9 @@ std::string Redactor::scrub(std::string_view raw) const {
   std::string out;
   size_t hidden_until = 0;
   for (size_t at = 0; at < text.size(); ++at) {
-    const size_t length = match_length(std::string_view(text).substr(at));
+    const std::string_view rest = std::string_view(text).substr(at);
+    const bool begins_word = at == 0 || !is_alphanumeric(text[at - 1]);
+    const size_t length = std::max(match_length(rest), begins_word ? word_length(rest) : 0);
     if (at >= hidden_until) out += length > 0 ? kRedacted : std::string_view(&text[at], 1);
     hidden_until = std::max(hidden_until, at + length);
   }

@@ -26,10 +26,13 @@ class Redactor {
 
   void visit(json::Node parent, json::Node node, Treatment treatment);
   void remember(std::string_view value);
+  void remember_secret(std::string_view value);
+  size_t word_length(std::string_view text) const;
   size_t match_length(std::string_view text) const;
 
   std::string_view resource_;
   std::map<std::string, std::set<std::string>, std::less<>> values_;  // by their first bytes
+  std::set<std::string, std::less<>> words_;                          // short values of Secrets
 };
 
 }  // namespace coracle::cli
