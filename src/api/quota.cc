@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/device/kinds.h"
 #include "api/kinds/core/pod_template.h"
 #include "api/pod/allocated.h"
 #include "api/pod/pod_amounts.h"
@@ -16,6 +17,8 @@ namespace {
 
 constexpr int64_t kOne = 1000;
 constexpr std::string_view kHugePages = "hugepages-";
+constexpr std::string_view kClassDevices = ".deviceclass.resource.k8s.io/devices";
+constexpr std::string_view kClassRequests = "requests.deviceclass.resource.kubernetes.io/";
 
 void charge(QuotaUsage& usage, std::string_view name, int64_t amount) {
   int64_t& sum = usage[std::string(name)];
@@ -48,7 +51,7 @@ void add_pod(json::Node pod, QuotaUsage& usage) {
   for (const auto& [name, amount] : amounts_of(spec, "requests")) {
     charge(usage, join({"requests.", name}), amount);
     if (name == "cpu" || name == "memory" || name == "ephemeral-storage" ||
-        name.starts_with(kHugePages))
+        name.starts_with(kHugePages) || contains(name, "/"))
       charge(usage, name, amount);
   }
   for (const auto& [name, amount] : amounts_of(spec, "limits"))
@@ -60,9 +63,25 @@ void add_service(json::Node service, QuotaUsage& usage) {
   charge(usage, "services", kOne);
   if (type == "LoadBalancer") charge(usage, "services.loadbalancers", kOne);
   const bool allocates = service["spec"]["allocateLoadBalancerNodePorts"].boolean(true);
-  if (type == "NodePort" || (type == "LoadBalancer" && allocates))
-    charge(usage, "services.nodeports",
-           kOne * static_cast<int64_t>(service["spec"]["ports"].size()));
+  if (type != "NodePort" && type != "LoadBalancer") return;
+  for (const json::Node port : service["spec"]["ports"]) {
+    if (type == "NodePort" || allocates || port["nodePort"].integer() > 0)
+      charge(usage, "services.nodeports", kOne);
+  }
+}
+
+// A request for all devices counts as the most that a claim can get.
+void add_device_claim(json::Node claim, QuotaUsage& usage) {
+  constexpr int64_t kDevicesMax = 32;
+  for (const json::Node request : claim["spec"]["devices"]["requests"]) {
+    const json::Node exactly = request["exactly"];
+    const std::string_view name = exactly["deviceClassName"].string();
+    const int64_t count = exactly["allocationMode"].string() == "All"
+                              ? kDevicesMax
+                              : std::clamp<int64_t>(exactly["count"].integer(1), 0, INT32_MAX);
+    charge(usage, join({name, kClassDevices}), count * kOne);
+    charge(usage, join({kClassRequests, name}), count * kOne);
+  }
 }
 
 void add_claim(json::Node claim, QuotaUsage& usage) {
@@ -149,9 +168,15 @@ void add_quota_usage(const Kind& kind, json::Node object, QuotaUsage& usage) {
   if (&kind == &kPod) return add_pod(object, usage);
   if (&kind == &kService) return add_service(object, usage);
   if (&kind == &kPersistentVolumeClaim) return add_claim(object, usage);
+  if (&kind == &kResourceClaimKind) return add_device_claim(object, usage);
   if (kind.group.empty() && (plural == "secrets" || plural == "configmaps" ||
                              plural == "replicationcontrollers" || plural == "resourcequotas"))
     charge(usage, plural, kOne);
+}
+
+bool quota_reads_content(const Kind& kind) {
+  return &kind == &kPod || &kind == &kService || &kind == &kPersistentVolumeClaim ||
+         &kind == &kResourceClaimKind;
 }
 
 bool quota_counts(json::Node hard, const Kind& kind) {
@@ -159,6 +184,9 @@ bool quota_counts(json::Node hard, const Kind& kind) {
   for (const json::Node name : hard) {
     if (name.key() == count) return true;
     if (name.key().starts_with("count/")) continue;
+    if (&kind == &kResourceClaimKind &&
+        (name.key().ends_with(kClassDevices) || name.key().starts_with(kClassRequests)))
+      return true;
     if (&kind == &kPod || name.key().find(kind.plural) != std::string_view::npos ||
         (&kind == &kPersistentVolumeClaim && name.key().find("storage") != std::string_view::npos))
       return true;

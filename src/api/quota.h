@@ -27,5 +27,7 @@ bool quota_covers(json::Node quota, const Kind& kind, json::Node object);
 std::optional<Wall> quota_lets_go(json::Node pod);
 // As a quantity: "1500m" for cpu, "512Mi" for bytes, plain for counts.
 std::string quota_quantity(std::string_view name, int64_t thousandths);
+// Of other kinds only the number of objects counts.
+bool quota_reads_content(const Kind& kind);
 
 }  // namespace coracle::api

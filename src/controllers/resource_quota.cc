@@ -19,11 +19,6 @@ namespace coracle::controllers {
 
 namespace {
 
-// Of other kinds only the number counts.
-bool is_measured(const api::Kind& kind) {
-  return &kind == &api::kPod || &kind == &api::kService || &kind == &api::kPersistentVolumeClaim;
-}
-
 // What Pods use of a quota. If its scopes change while they are read, that wakes its key again.
 class PodQuotaUsage final : public PodAccumulator {
  public:
@@ -103,7 +98,7 @@ Result<api::Plan> plan_quota(const Now& now, const api::Key& key) {
     }
     api::for_each(now.state, *kind, key.ns, [&](const api::ObjectRef& each) {
       json::Tree tree;
-      const json::Node node = is_measured(*kind) ? each->parse(tree) : json::Node();
+      const json::Node node = api::quota_reads_content(*kind) ? each->parse(tree) : json::Node();
       if (api::quota_covers(quota.node, *kind, node)) api::add_quota_usage(*kind, node, usage);
     });
   }
@@ -135,11 +130,10 @@ bool is_respecified(const News& change) {
 // Pods count until they end; what their status says besides is no matter.
 void wake_quotas(const News& change, const api::State& state, Keys& keys) {
   const api::Object& object = *change.after;
-  if (object.ns().empty() || &object.kind() == &api::kEvent || &object.kind() == &api::kLease)
-    return;
+  if (object.ns().empty()) return;
   if (change.type == api::ChangeType::kModified) {
     if (&object.kind() == &api::kResourceQuota) return wake_itself(change, state, keys);
-    if (!is_measured(object.kind())) return;
+    if (!api::quota_reads_content(object.kind())) return;
     if (&object.kind() == &api::kPod && change.has_ended() == change.had_ended() &&
         !is_respecified(change))
       return;
