@@ -36,9 +36,9 @@ struct HostAddress {
 class Links {
  public:
   virtual ~Links() = default;
-  // Creates the bridge, gives it the addresses (one a family, IPv4 first), sets it up and turns
-  // forwarding on. Idempotent. An error about IPv6 leaves all done that IPv4 needs. kConflict: the
-  // host has a link of that name for another purpose.
+  // Creates the bridge, gives it the addresses (one a family, IPv4 first), sets it up and lets it
+  // forward; see also port/forwarding.h. Idempotent. An error about IPv6 leaves all done that IPv4
+  // needs. kConflict: the host has a link of that name for another purpose.
   virtual Result<> ensure_bridge(const std::string& name, const std::vector<Cidr>& addresses) = 0;
   // veth pair, eth0 and lo up inside, addresses, default routes; hairpin mode on the bridge port.
   // Both ends get the bridge's MTU. Idempotent.

@@ -48,8 +48,6 @@ struct VirtualService {
   bool resets_connections = false;
   // If set, new connections from other sources are dropped. All of the family of `at`.
   std::optional<std::vector<Cidr>> sources = {};
-  // Any other service with the same `at` takes precedence. Only the proxy reads this.
-  bool is_fallback = false;
   const std::vector<Backend>& for_inside() const { return inside.empty() ? backends : inside; }
   friend bool operator==(const VirtualService&, const VirtualService&) = default;
 };

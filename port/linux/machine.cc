@@ -103,6 +103,9 @@ port::Processes& Machine::processes() {
 port::PacketFilter& Machine::packet_filter() {
   return parts_->packet_filter;
 }
+port::Forwarding& Machine::forwarding() {
+  return parts_->packet_filter.forwarding();
+}
 port::PolicyFilter& Machine::policy_filter() {
   return parts_->packet_filter.policies();
 }

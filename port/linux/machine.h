@@ -28,6 +28,7 @@ namespace coracle::port {
 class EncryptionFilter;
 class FileWatcher;
 class FrameNetwork;
+class Forwarding;
 class HostNetwork;
 class PolicyFilter;
 class Redirect;
@@ -81,6 +82,7 @@ class Machine {
   port::Links& links();
   port::HostNetwork& host_network();
   port::PacketFilter& packet_filter();
+  port::Forwarding& forwarding();
   port::PolicyFilter& policy_filter();
   port::Tunnel& tunnel();
   port::EncryptionFilter& encryption_filter();

@@ -27,8 +27,9 @@ struct Key {
 class Visitor {
  public:
   virtual bool visit(const ObjectRef& object) = 0;  // false: stop
-  // The list has left out an object that cannot be read, so it does not prove an absence.
-  virtual void on_unreadable() {}
+  // The list has left out an object that cannot be read, so it does not prove an absence. The
+  // argument is its storage key, or empty if it is unknown which objects are missing.
+  virtual void on_unreadable(std::string_view) {}
 
  protected:
   ~Visitor() = default;
@@ -64,7 +65,7 @@ bool for_each(const State& state, const Kind& kind, std::string_view ns, F&& f) 
       g_(object);
       return true;
     }
-    void on_unreadable() override { is_complete = false; }
+    void on_unreadable(std::string_view) override { is_complete = false; }
     F& g_;
     bool is_complete = true;
   };

@@ -56,9 +56,8 @@ Result<> check_node_certificate(const State& state,
     if (expected == kServerIdentity && identity.empty() && record.revocations == 0) return {};
   }
   if (record.revocations > 0)
-    return fail(Code::kUnauthorized,
-                join({"the certificate of node \"", name,
-                      "\" was revoked; to rejoin, start with --join and a new --token"}));
+    return fail(Code::kUnauthorized, join({"the certificate of node \"", name, kRevokedNodeText,
+                                           "to rejoin, start with --join and a new --token"}));
   return fail(Code::kUnauthorized, join({"another device has joined as \"", name,
                                          "\"; this one may join again under another name"}));
 }
@@ -66,6 +65,7 @@ Result<> check_node_certificate(const State& state,
 bool may_revoke_credentials(const Change& change) {
   const Object& object = *change.after;
   if (!is_record(object.kind(), object.ns(), object.name())) return false;
+  if (object.name().starts_with(join({kRecordPrefix, kAdminCertificatesRecord}))) return false;
   json::Tree tree;
   const json::Node record = parse_record(change.after, tree);
   const bool is_first_join = change.type == ChangeType::kAdded &&

@@ -23,6 +23,8 @@ bool may_revoke_credentials(const Change& change);  // of any object
 // `type` is "node", "user", "server", "token" or "settings". The subject is hashed, since it can be
 // any text.
 std::string record_name(std::string_view type, std::string_view subject);
+// A UserRecord with the name of a server. It lists the certificates of its admin.kubeconfig.
+inline constexpr std::string_view kAdminCertificatesRecord = "kubeconfig";
 inline std::string settings_record_name() {
   return record_name("settings", "cluster");
 }
@@ -48,6 +50,8 @@ inline constexpr std::string_view kServerIdentity = "server";  // no agent certi
 inline constexpr std::string_view kIdentityAnnotation = "coracle.io/identity";
 inline constexpr std::string_view kHardwareAnnotation = "coracle.io/hardware";
 inline constexpr std::string_view kIdentityGroup = "coracle:identity:";
+inline constexpr std::string_view kRevokedNodeText =
+    "\" was revoked; ";  // in the 401 of such a node
 inline constexpr std::string_view kNodeUser = "system:node:";
 
 // Whether an agent certificate with this common name and these organizations belongs to the device

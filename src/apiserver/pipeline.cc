@@ -273,12 +273,16 @@ Result<Next> track_stage(Parts& parts, Exchange& exchange) {
   return Next::kGoOn;
 }
 
+// Nothing can be said about a damaged object, and an administrator must be able to delete it.
 bool is_judged(const Request& request) {
-  return request.verb != Verb::kDeleteCollection;
+  const bool deletes_damaged = request.verb == Verb::kDelete && request.stored &&
+                               request.stored->version() == 0 && request.user.in("system:masters");
+  return request.verb != Verb::kDeleteCollection && !deletes_damaged;
 }
 
 Result<Next> mutate_stage(Parts& parts, Exchange& exchange) {
   if (!is_judged(exchange.request)) return Next::kGoOn;
+  TRY(require_usable_guards(parts, exchange.request));
   if (!deletes(exchange.request)) TRY(parts.policies.mutate(parts, exchange.request, false));
   return parts.webhooks.mutate(parts, exchange);
 }

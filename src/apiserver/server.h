@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/network/address_pool.h"
+#include "api/network/listeners.h"
 #include "api/pod/pod_logs.h"
 #include "api/pod/pod_streams.h"
 #include "api/usage.h"
@@ -49,7 +50,8 @@ struct ServerOptions {
   std::string cluster_dns = "10.43.0.10";  // of Service kube-system/kube-dns; empty: there is none
   std::string server_address;  // "192.0.2.1:6443": in discovery and behind default/kubernetes
   ServedVersion version = {};
-  api::AddressPool pool = {};                // load-balancer-pool
+  api::AddressPool pool = {};  // load-balancer-pool
+  api::ListenerPorts listeners = {};
   bool balances = true;                      // load-balancer is not "none"
   bool defines_network_attachments = false;  // It creates that CustomResourceDefinition.
 };

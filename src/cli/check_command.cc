@@ -219,7 +219,6 @@ Result<int> run_check(const Arguments& arguments) {
                 " features tried: ", std::to_string(lacks(true)), " missing, ",
                 std::to_string(lacks(false)), " limited\n"}));
   }
-  warn_about_invalid_values(arguments.config);
   return lacks(true) > 0 ? 1 : 0;
 }
 

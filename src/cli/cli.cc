@@ -57,7 +57,8 @@ bool reads_own_backups(const Verb& verb, std::span<const std::string> operands) 
 // `words` are the arguments as the user wrote them.
 Result<int> run_api_command(const Verb& verb,
                             Arguments arguments,
-                            std::span<const std::string> words) {
+                            std::span<const std::string> words,
+                            const Daemon& daemon) {
   Config& config = arguments.config;
   const Form& form = *find_form(verb, arguments.positional);
   const api::RemoteCommand* command =
@@ -74,7 +75,11 @@ Result<int> run_api_command(const Verb& verb,
     std::erase(config.given, "server");
   }
   port_linux::RealDisk disk;
-  if (is_local || !uses_user_kubeconfig(disk, config, command, words)) return verb.run(arguments);
+  if (is_local || !uses_user_kubeconfig(disk, config, command, words)) {
+    const int code = TRY(verb.run(arguments));
+    if (verb.name == "check" && arguments.positional.empty()) TRY(check_start(config, daemon));
+    return code;
+  }
   if (!is_given(config, "kubeconfig") && !default_kubeconfigs(disk).empty())
     config.kubeconfig.clear();
   if (command == nullptr) return verb.run(arguments);
@@ -84,7 +89,7 @@ Result<int> run_api_command(const Verb& verb,
 Result<int> run_verb(const Verb& verb,
                      std::span<const std::string> rest,
                      Environment environment,
-                     RunDaemon run_daemon) {
+                     const Daemon& daemon) {
   if (std::ranges::find(rest, "--help") != rest.end() ||
       std::ranges::find(rest, "-h") != rest.end()) {
     print(command_help(verb));
@@ -97,9 +102,10 @@ Result<int> run_verb(const Verb& verb,
     TRY(settle_directories(machine.disk(), arguments.config));
   }
   TRY(check_invocation(verb, arguments));
-  if (verb.run == nullptr) return start_daemon(verb.name, std::move(arguments.config), run_daemon);
+  if (verb.run == nullptr) return start_daemon(verb.name, std::move(arguments.config), daemon);
   TRY(report_configuration(verb.name, arguments.config));
-  if ((verb.options & kApiCommand) != 0) return run_api_command(verb, std::move(arguments), rest);
+  if ((verb.options & kApiCommand) != 0)
+    return run_api_command(verb, std::move(arguments), rest, daemon);
   return verb.run(arguments);
 }
 
@@ -132,7 +138,7 @@ Result<std::string> absolute_path(port::Disk& disk, const std::string& path) {
 
 int run_command_line(std::span<const std::string> given,
                      Environment environment,
-                     RunDaemon run_daemon) {
+                     const Daemon& daemon) {
   const std::vector<std::string> arguments = with_command_first(given);
   if (arguments.empty() || arguments[0] == "--help" || arguments[0] == "-h") {
     print(command_overview());
@@ -144,7 +150,7 @@ int run_command_line(std::span<const std::string> given,
     print_error(join({"coracle: ", unknown_command(arguments[0]).message, "\n"}));
     return 2;
   }
-  Result<int> code = run_verb(*verb, std::span(arguments).subspan(1), environment, run_daemon);
+  Result<int> code = run_verb(*verb, std::span(arguments).subspan(1), environment, daemon);
   // A kubeconfig or token that a full disk cut off must not pass for a whole one. `head`, which has
   // seen enough, is told nothing: SIGPIPE would end us so, but machines ignore it for their
   // sockets.

@@ -13,13 +13,16 @@
 
 namespace coracle::cli {
 
-// Runs the command `server` or `agent` until it is stopped.
-using RunDaemon = Result<int> (*)(const Config& config);
+// What the layer above provides.
+struct Daemon {
+  Result<int> (*run)(const Config& config);  // a server or an agent, until it is stopped
+  Result<> (*check)(const Config& config);   // as run() does before it changes anything
+};
 
 // Returns the exit code: 0 done, 1 failed, 2 used wrongly.
 int run_command_line(std::span<const std::string> given,
                      Environment environment,
-                     RunDaemon run_daemon);
+                     const Daemon& daemon);
 
 // --- The verbs' functions, in files named *_command.cc.
 Result<int> run_kubeconfig(const Arguments& arguments);
@@ -34,6 +37,8 @@ Result<int> run_diagnostics(const Arguments& arguments);
 Result<int> run_support_bundle(const Arguments& arguments);
 Result<int> run_ui(const Arguments& arguments);
 Result<int> run_stop(const Arguments& arguments);
+Result<int> run_reset(const Arguments& arguments);
+Result<int> run_retire(const Arguments& arguments);
 Result<int> run_token(const Arguments& arguments);
 Result<int> run_node(const Arguments& arguments);
 Result<int> run_health(const Arguments& arguments);
@@ -49,6 +54,8 @@ Result<int> run_restore(const Arguments& arguments);
 Result<int> run_version(const Arguments& arguments);
 Result<int> run_help(const Arguments& arguments);
 Result<int> run_completion(const Arguments& arguments);
+
+Result<> finish_interrupted_reset(const Config& config);  // before a daemon starts
 
 // Of a file that a person named: the daemon has another working directory.
 Result<std::string> absolute_path(port::Disk& disk, const std::string& path);

@@ -58,6 +58,7 @@ constexpr Form kCredentialForms[] = {
     {"revoke", "ID|USER", "revoke one certificate, or all of a user"},
 };
 constexpr Form kNodeForms[] = {
+    {"retire", "NAME", "drain a device, take it out of the cluster, and have it erase itself"},
     {"revoke", "NAME", "revoke the credentials of a lost node"},
     {"prepare-reboot", "", "succeed only if this device may reboot now"},
     {"cancel-reboot", "[NAME]", "release the reboot lock of this server, or of NAME"},
@@ -150,7 +151,9 @@ constexpr Verb kVerbs[] = {
      "`revoke USER` also revokes certificates that are not listed, such as those issued by an "
      "older release. After `revoke admin`, each server writes a new admin kubeconfig.",
      kMember | kNodeCommand | kListingCommand | kRemote, run_credential},
-    {"node", kNodeForms, "revoke the access of a node, or prepare its reboot",
+    {"node", kNodeForms, "retire a device, revoke its access, or prepare its reboot",
+     "`retire` refuses if it would cost the quorum or the only copy of a claim. It ends by saying "
+     "what is left on the device.\n"
      "`revoke` revokes the node's certificate, the tokens of its Pods and the token that it joined "
      "with, "
      "and closes its connections.\n"
@@ -201,6 +204,12 @@ constexpr Verb kVerbs[] = {
      "nftables rules and routes are removed. The data directory is kept and can be unmounted, and "
      "the Pods start again with the daemon.",
      kStop, run_stop},
+    {"reset", kNoOperands, "stop this node, and erase what Coracle has stored on it",
+     "Erases the node's identity, keys, caches, backups, logs, images and claims. It first names "
+     "the claims and a server's state, and asks. It enters no mount and follows no link, and names "
+     "what it leaves. After a power cut, the next start finishes it.\n"
+     "It does not tell the cluster. For a device of a working cluster, use `coracle node retire`.",
+     kStop | kResetCommand, run_reset},
     {"supervisor", kSupervisorForms, "supervise the daemon on a system without systemd",
      "The init script uses it. The supervisor restarts a daemon that fails or hangs, keeps its log "
      "and protects it from the OOM killer. ROLE is server or agent; without it, the supervisor "

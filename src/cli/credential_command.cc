@@ -28,8 +28,13 @@ Result<std::string> ask(port_linux::Machine& machine,
 
 Result<int> run_node(const Arguments& arguments) {
   const std::string& verb = arguments.positional[0];
+  if (verb == "retire" && !arguments.positional[1].empty()) return run_retire(arguments);
+  if (arguments.config.disable_eviction)
+    return fail(Code::kBadRequest,
+                "flag --disable-eviction is supported only by `coracle node retire`");
   if (arguments.config.force && verb != "revoke")
-    return fail(Code::kBadRequest, "flag --force is supported only by `coracle node revoke`");
+    return fail(Code::kBadRequest,
+                "flag --force is supported only by `coracle node revoke` and `retire`");
   if (verb == "prepare-reboot") return run_prepare_reboot(arguments);
   if (arguments.config.wait || !arguments.config.timeout.empty())
     return fail(Code::kBadRequest,

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/daemon_start.h"
 
-#include "api/network/address_pool.h"
 #include "backup/api/s3_options.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cli/hardware_id.h"
-#include "cluster/join/join_addresses.h"
 #include "cluster/startup/daemon_status.h"
 #include "cluster/startup/node_name.h"
 #include "cluster/startup/startup_options.h"
-#include "config/layout.h"
-#include "config/node_taints.h"
-#include "control/backup_schedule.h"
 #include "port/linux/machine.h"
 #include "port/linux/service/pid_file_owner.h"
 
@@ -20,11 +15,16 @@ namespace coracle::cli {
 
 namespace {
 
-Result<> prepare_daemon(std::string_view command, Config& config) {
+Result<> resolve_options(std::string_view command, Config& config) {
   TRY(resolve_node_name(config));
   port_linux::Machine machine;
-  TRY(cluster::resolve_startup_options(command, config, machine.disk(),
-                                       backup::resolve_backup_options));
+  return cluster::resolve_startup_options(command, config, machine.disk(),
+                                          backup::resolve_backup_options);
+}
+
+Result<> prepare_daemon(std::string_view command, Config& config) {
+  TRY(finish_interrupted_reset(config));
+  TRY(resolve_options(command, config));
   for (const std::string& why : config.skipped)
     LOG(kWarn, "config: an option is ignored", kv("error", why));
   for (const std::string& warning : config.warnings)
@@ -32,26 +32,16 @@ Result<> prepare_daemon(std::string_view command, Config& config) {
   return {};
 }
 
-// The part of a start's checks that changes nothing on the device.
-Result<> check_option_values(Config config) {
-  TRY(resolve_node_name(config));
-  port_linux::Machine machine;
-  TRY(make_layout(config, machine.disk(), machine.links()));
-  TRY(node_taints_json(config.node_taint));
-  if (!config.join.empty()) TRY(cluster::parse_join_addresses(config.join));
-  if (config.role == "agent") return {};
-  TRY(api::AddressPool::parse(config.load_balancer_pool).with("load-balancer-pool"));
-  TRY(backup::resolve_backup_options(config, machine.disk()));
-  return control::check_backup_options(config);
-}
-
 }  // namespace
 
-void warn_about_invalid_values(const Config& config) {
-  const Result<> valid = check_option_values(config);
-  if (!valid && valid.error().code == Code::kBadRequest)
-    print_error(join(
-        {"warning: the daemon will refuse this configuration: ", valid.error().message, "\n"}));
+// Other errors are of what may still come, such as an address or the token's file.
+Result<> check_start(Config config, const Daemon& daemon) {
+  Result<> valid = resolve_options("start", config);
+  if (valid) valid = refuse_skipped_keys(config);
+  if (valid) valid = daemon.check(config);
+  if (valid || valid.error().code == Code::kBadRequest) return valid;
+  print_error(join({"warning: the daemon cannot start yet: ", valid.error().message, "\n"}));
+  return {};
 }
 
 Result<> resolve_node_name(Config& config) {
@@ -60,9 +50,9 @@ Result<> resolve_node_name(Config& config) {
                                    machine.random());
 }
 
-Result<int> start_daemon(std::string_view command, Config config, RunDaemon run_daemon) {
+Result<int> start_daemon(std::string_view command, Config config, const Daemon& daemon) {
   const Result<> prepared = prepare_daemon(command, config);
-  Result<int> code = prepared ? run_daemon(config) : prepared.error();
+  Result<int> code = prepared ? daemon.run(config) : prepared.error();
   port_linux::Machine machine;
   if (code)
     cluster::remove_daemon_status(machine.disk(), config.run_dir);

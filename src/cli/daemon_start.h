@@ -12,12 +12,12 @@ namespace coracle::cli {
 Result<> resolve_node_name(Config& config);
 
 // An error is also left in the run directory, for `coracle status`.
-Result<int> start_daemon(std::string_view command, Config config, RunDaemon run_daemon);
+Result<int> start_daemon(std::string_view command, Config config, const Daemon& daemon);
 
 // For all other commands: prints what was wrong with the configuration. `check` fails instead.
 Result<> report_configuration(std::string_view command, const Config& config);
 
-// For `coracle check`: the first value of a common option that a start would refuse.
-void warn_about_invalid_values(const Config& config);
+// For `coracle check`: fails with the first option that a start would refuse or ignore.
+Result<> check_start(Config config, const Daemon& daemon);
 
 }  // namespace coracle::cli

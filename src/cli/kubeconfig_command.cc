@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cli/remote/user_kubeconfig.h"
 #include "cli/status_device.h"
 #include "cluster/agent_identity.h"
 #include "cluster/join/bootstrap_token.h"
@@ -31,7 +32,7 @@ Result<std::string> server_url(const Config& config, port_linux::Machine& machin
   if (vip && !vip->empty()) return vip;
   if (!vip && !config.api_vip.empty()) return api_vip_url(config);
   // What the running server wrote knows best.
-  const auto written = machine.disk().read_file(config.kubeconfig);
+  const auto written = machine.disk().read_file(kubeconfig_path(machine.disk(), config));
   if (written && config.node_ip.empty()) {
     json::Tree tree;
     const json::Node root = TRY(tree.parse_yaml(*written).with(config.kubeconfig));

@@ -179,6 +179,17 @@ void print_check_result(json::Node result) {
   }
   print(join({"\nthis node: ", outcome(result["local"]), "Service kubernetes: ",
               outcome(result["service"]), "DNS: ", outcome(result["dns"])}));
+  for (const json::Node family : result["notRouted"]) {
+    std::string links;
+    for (const json::Node link : family)
+      links += join({links.empty() ? "" : ", ", printable(link.string())});
+    print(join(
+        {family.key(), " routing: packets from ", links,
+         " to the host's other networks are dropped. If this host is meant to route them, set ",
+         family.key() == "IPv4" ? "net.ipv4.ip_forward=1"
+                                : "net.ipv6.conf.all.forwarding=1 before Coracle starts",
+         "\n"}));
+  }
 }
 
 }  // namespace
@@ -210,6 +221,7 @@ Result<int> run_network(const Arguments& arguments) {
   note(result.object("local"), report["problem"].string());
   note(result.object("service"), check_service(report));
   note(result.object("dns"), check_dns(report));
+  result.set("notRouted", report["notRouted"]);
   if (wants_json(arguments.config)) print_json(result);
   if (!wants_json(arguments.config)) print_check_result(result);
   return result["ok"].boolean() ? 0 : 1;

@@ -17,12 +17,14 @@
 #include "node/cni/cni_calls.h"
 #include "node/cri/cri_runtime.h"
 #include "node/cri/runtime_choice.h"
+#include "node/network/network_reconciler.h"
 #include "node/network/peer_tunnel.h"
 #include "node/pod/detached_pod.h"
 #include "node/replication/drbd_device.h"
 #include "node/runtime/cgroups.h"
 #include "node/runtime/crun_runtime.h"
 #include "node/runtime/links.h"
+#include "port/forwarding.h"
 #include "port/linux/block_devices.h"
 #include "port/linux/machine.h"
 #include "port/linux/netlink/isolated_network.h"
@@ -164,6 +166,7 @@ Result<> clean_kernel(port_linux::Machine& machine, const Config& config) {
   }
   TRY(machine.links().remove_link(node::tunnel_link_name(config.bridge)));  // before its filter
   TRY(machine.links().remove_link(node::wireguard_link_name(config.bridge)));
+  TRY(machine.forwarding().restore(config.run_dir + node::kForwardingStateFile));
   TRY(machine.packet_filter().remove().with("nftables"));
   if (const auto services = parse_networks(config.service_cidr)) {
     for (const Cidr& range : ranges_of(*services))

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/credential_records.h"
 #include "api/device/kinds.h"
 #include "api/network/agent_link.h"
 #include "api/pod/image_policy.h"
@@ -31,10 +32,16 @@ constexpr Duration kPatienceUntried = seconds(1);  // while another server may h
 constexpr Duration kPatienceMost = minutes(1);
 constexpr std::string_view kLeases = "kube-node-lease";
 
-// A server of release 0.1.0 does not let nodes watch these.
+// An older kube-apiserver lacks these kinds, and refuses them with 403 before it says so. None of
+// them restricts anything.
 bool is_optional(const Selection& selection) {
-  return selection.kind == &api::kNetworkPolicy || selection.kind == &api::kServiceCIDR ||
-         selection.kind == &api::kResourceSlice || selection.kind == &api::kCSIDriver ||
+  return selection.is_foreign &&
+         (selection.kind == &api::kServiceCIDR || selection.kind == &api::kResourceSlice ||
+          selection.kind == &api::kCSIDriver);
+}
+
+bool is_guard(const Selection& selection) {
+  return selection.kind == &api::kNetworkPolicy ||
          api::is_image_policy(*selection.kind, selection.ns, selection.name);
 }
 
@@ -68,7 +75,7 @@ RemoteClient::RemoteClient(const RemotePorts& ports, RemoteOptions options)
   if (options_.heartbeat.ns > 0) link_.ping_after(options_.heartbeat + kPingAfterHeartbeat);
   if (!options_.is_foreign)
     follow({&api::kConfigMap, api::kImagePolicyNamespace, api::kImagePolicyName, {}, {}});
-  follow({&api::kNetworkPolicy, {}, {}, {}, {}});  // first, so that they come before the Pods
+  if (!options_.ignores_network_policies) follow({&api::kNetworkPolicy, {}, {}, {}, {}});
   Selection nodes{&api::kNode, {}, {}, {}, {}};
   nodes.own_node = options_.node_name;
   follow(std::move(nodes));
@@ -244,6 +251,11 @@ Connection RemoteClient::connection() const {
       continue;
     now.is_refused = reflector.unauthorized();
     now.problem = reflector.refusal();
+    if (is_guard(reflector.selection()) && !now.is_refused) {
+      now.problem += "; no new Pod starts without the policies";
+      if (options_.is_foreign && reflector.is_forbidden())
+        now.problem += ": grant the permission, or set `ignore-network-policies: true`";
+    }
   }
   if (now.problem.empty() && alone_) now.problem = "the server has no quorum";
   return now;
@@ -258,6 +270,13 @@ void RemoteClient::on_link_down() {
 
 void RemoteClient::on_stopped(Reflector& from) {
   if (from.unauthorized()) on_unauthorized();
+  if (from.unauthorized() && from.refusal().find(api::kRevokedNodeText) != std::string::npos &&
+      !std::exchange(is_revoked_, true))
+    erase_saved_cache();
+  if (is_guard(from.selection()) && from.is_listing() && !from.refusal().empty() &&
+      !from.unauthorized() && !from.unavailable() &&
+      std::exchange(followed_of(from).logged_refusal, from.refusal()) != from.refusal())
+    LOG(kError, "client: cannot read the policies", kv("error", connection().problem));
   show_held();
   ports_.clock.at_turn_end(*this);
 }
@@ -356,6 +375,7 @@ void RemoteClient::on_unchanged(Reflector& from, const api::Object& object) {
 }
 
 void RemoteClient::on_object(Reflector& from, api::ObjectRef object) {
+  is_revoked_ = false;
   if (from.is_listing())
     followed_of(from).seen.insert({std::string(object->ns()), std::string(object->name())});
   if (options_.is_foreign) object = adapt_foreign(object);
@@ -431,10 +451,10 @@ void RemoteClient::take_pod(api::ObjectRef pod) {
 }
 
 bool RemoteClient::may_show(const std::set<api::Key>& needs) const {
-  // After an outage, a new Pod must not overtake the image policy, which is followed first.
-  if (const Reflector& policy = base_.front()->reflector;
-      !options_.is_foreign && policy.is_listing() && !policy.is_forbidden())
-    return false;
+  // A new Pod waits for the policies, whether their list is under way or is refused.
+  for (const auto& each : base_) {
+    if (is_guard(each->reflector.selection()) && each->reflector.is_listing()) return false;
+  }
   // They are asked for in their order, so the last one is the likeliest to be missing.
   return std::all_of(needs.rbegin(), needs.rend(), [this](const api::Key& key) {
     const auto found = needed_.find(key);

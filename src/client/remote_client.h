@@ -44,6 +44,7 @@ struct RemoteOptions {
   bool is_foreign = false;              // the server is an ordinary kube-apiserver
   size_t memory_budget = SIZE_MAX;      // source_limit.h
   size_t preferred_servers = SIZE_MAX;  // so many of `servers` are tried first
+  bool ignores_network_policies = false;
 };
 
 struct Connection {
@@ -105,7 +106,8 @@ class RemoteClient final : public api::Client,
   struct Followed {
     Reflector reflector;
     std::set<Name> seen;  // of the list under way
-    bool is_due = true;   // whatever its reflector says: it is new, or the link is
+    std::string logged_refusal;
+    bool is_due = true;  // whatever its reflector says: it is new, or the link is
     Followed(port::Clock& clock, Reflected& reflected, Selection selection)
         : reflector(clock, reflected, std::move(selection)) {}
   };
@@ -147,6 +149,7 @@ class RemoteClient final : public api::Client,
   void plan_save(const api::Change& change);
   bool is_needed_offline(const api::Object& object) const;
   void save();
+  void erase_saved_cache();
   void on_saved(const Result<>& outcome);
   void run_due();
   std::optional<Mono> run_needed();  // Returns when the next one is due.
@@ -168,12 +171,14 @@ class RemoteClient final : public api::Client,
   std::unique_ptr<port::Timer> retry_;
   SaveTimer save_;
   port::JobHandle saving_;
+  port::JobHandle erasing_;
   UnsavedPods unsaved_pods_;
   bool is_save_needed_ = false;  // apart from those
   uint32_t saved_sum_ = 0;
   bool needs_changed_ = false;
   bool has_freed_sources_ = false;
   bool complete_ = false;
+  bool is_revoked_ = false;  // by a server's word; nothing is saved then
   bool alone_ = false;       // the server, without the others
   Mono useful_;              // the server was, or is new
   Backoff patience_;         // with a server that is of no use

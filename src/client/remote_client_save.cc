@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "client/memory.h"
 #include "client/remote_client.h"
+#include "port/erase.h"
 #include "port/save.h"
 
 namespace coracle::client {
@@ -55,7 +56,22 @@ bool RemoteClient::is_needed_offline(const api::Object& object) const {
   });
 }
 
+// It holds the Secrets of the node's Pods. The queue runs this after a save that is under way.
+void RemoteClient::erase_saved_cache() {
+  if (options_.memory_path.empty()) return;
+  saved_sum_ = 0;
+  const auto erase = [&disk = ports_.disk, path = options_.memory_path] {
+    return port::erase_file(disk, path);
+  };
+  const auto report = [](const Result<>& erased) {
+    LOG(kWarn, "client: this node is revoked, so its offline cache is erased",
+        kv("outcome", erased ? "done" : erased.error().message));
+  };
+  ports_.job_queue.submit(erasing_, port::make_job(port::IfCancelled::kRun, erase, report));
+}
+
 void RemoteClient::save() {
+  if (is_revoked_) return;
   // Before the first list is whole it would forget what it knows.
   // One at a time: the disk may hang, and each holds the whole text.
   if (!complete_ || saving_.is_pending()) return save_.save_within(seconds(1));

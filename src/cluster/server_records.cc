@@ -74,18 +74,17 @@ ServerRecords::ServerRecords(const CredentialContext& context, ServerRecordOptio
       timer_(context.clock.timer(*this)),
       update_(context, *this) {
   context_.store.subscribe(*this);
-  if (options_.first_token &&
-      context_.store.get(api::kConfigMap, api::kRecordNamespace,
-                         api::record_name("token", options_.first_token->id))) {
-    const BootstrapToken stored =
-        TokenGate(context_.client, context_.clock).find(options_.first_token->id);
-    if (stored.secret != options_.first_token->secret)
+  std::erase_if(options_.first_tokens, [this](const BootstrapToken& token) {
+    if (!context_.store.get(api::kConfigMap, api::kRecordNamespace,
+                            api::record_name("token", token.id)))
+      return false;
+    if (TokenGate(context_.client, context_.clock).find(token.id).secret != token.secret)
       LOG(kWarn,
           "cluster: --token is ignored: a token with its ID was stored before; use another ID, or "
           "`coracle token create`",
-          kv("id", options_.first_token->id));
-    options_.first_token.reset();
-  }
+          kv("id", token.id));
+    return true;
+  });
   check();
 }
 
@@ -99,7 +98,7 @@ void ServerRecords::check() {
 }
 
 bool ServerRecords::is_token_pending() const {
-  return options_.first_token && !token_stored_;
+  return options_.first_tokens.size() > (token_stored_ ? 1U : 0U);
 }
 
 void ServerRecords::on_change(const api::Change& change) {
@@ -108,14 +107,17 @@ void ServerRecords::on_change(const api::Change& change) {
 
 void ServerRecords::on_alarm(port::Timer&) {
   if (update_.is_running() || storing_token_) return;
-  if (options_.first_token)
-    return start(Task::kToken, api::record_name("token", options_.first_token->id));
+  if (!options_.first_tokens.empty())
+    return start(Task::kToken, api::record_name("token", options_.first_tokens.back().id));
   json::Tree tree;
   const auto stored = [&](const std::string& name) {
     return api::parse_record(context_.store.get(api::kConfigMap, api::kRecordNamespace, name),
                              tree);
   };
   if (!is_admin_accepted(stored(admin_record_))) return start(Task::kAdmin, admin_record_);
+  const std::string admin_list =
+      api::record_name(api::kAdminCertificatesRecord, options_.node_name);
+  if (!admin_list_text(stored(admin_list)).empty()) return start(Task::kAdminList, admin_list);
   const std::string name = api::record_name("server", options_.node_name);
   const json::Node names = stored(name);
   if (names ? json::write(names) != names_text()
@@ -143,7 +145,8 @@ Result<std::string> ServerRecords::revise(json::Node record) {
   if (!context_.store.get(api::kNamespace, {}, api::kRecordNamespace))
     return fail(Code::kUnavailable, "kube-system does not exist yet");
   if (task_ == Task::kNames) return names_text();
-  return token_stored_ ? join({R"({"id":")", options_.first_token->id, R"("})"}) : "";
+  if (task_ == Task::kAdminList) return admin_list_text(record);
+  return token_stored_ ? join({R"({"id":")", options_.first_tokens.back().id, R"("})"}) : "";
 }
 
 void ServerRecords::on_updated(Result<> outcome) {
@@ -156,18 +159,15 @@ void ServerRecords::on_updated(Result<> outcome) {
     return timer_->arm(context_.clock.now() + backoff_.delay());
   }
   if (task_ == Task::kToken && !token_stored_) return store_token();
-  if (task_ == Task::kToken) options_.first_token.reset();
+  if (task_ == Task::kToken) options_.first_tokens.pop_back();
+  token_stored_ = false;
   if (task_ == Task::kAdmin) LOG(kInfo, "cluster: the administrator's kubeconfig was renewed");
   backoff_.reset();
   check();
 }
 
 void ServerRecords::store_token() {
-  BootstrapToken token;
-  token.id = options_.first_token->id;
-  token.secret = options_.first_token->secret;
-  token.role = "server";
-  token.description = "from --token of the first server";
+  const BootstrapToken& token = options_.first_tokens.back();
   api::Call call;
   call.key = {&api::kSecret, std::string(kTokenNamespace), token_secret_name(token.id)};
   call.body = token_secret_body(token);
@@ -193,6 +193,24 @@ std::string ServerRecords::names_text() const {
   if (!options_.forwarded.empty())
     tree.root().set("forwarded", std::string_view(options_.forwarded));
   return json::write(tree.root());
+}
+
+// The latest certificates of this server's admin.kubeconfig, so that they can be revoked with it.
+std::string ServerRecords::admin_list_text(json::Node record) const {
+  constexpr size_t kListedMax = 8;
+  const std::string& pem = context_.identity.admin.certificate_pem;
+  const Result<std::string> serial = pki::serial_number(pem);
+  api::UserRecord list = api::read_user_record(record);
+  if (!serial ||
+      std::ranges::count(list.certificates, *serial, &api::UserRecord::Certificate::serial) > 0)
+    return {};
+  const Result<std::string> added = add_certificate({}, pem, context_.identity, context_.time);
+  json::Tree tree;
+  if (!added || !tree.parse(*added)) return {};
+  if (list.certificates.size() >= kListedMax) list.certificates.erase(list.certificates.begin());
+  list.name = options_.node_name;
+  list.certificates.push_back(api::read_user_record(tree.root()).certificates.front());
+  return list.text();
 }
 
 // Expiry is left to the periodic renewal.

@@ -13,14 +13,14 @@
 
 #include "base/backoff.h"
 #include "cluster/ca_rotation.h"
-#include "pki/join_token.h"
+#include "cluster/join/bootstrap_token.h"
 
 namespace coracle::cluster {
 
 struct ServerRecordOptions {
   std::string node_name;
-  std::optional<pki::JoinToken> first_token;
-  bool has_extra_names = false;  // by --tls-san, or external addresses
+  std::vector<BootstrapToken> first_tokens;  // of the first server's options
+  bool has_extra_names = false;              // by --tls-san, or external addresses
   bool is_agentless = false;
   std::string forwarded = {};  // as in Layout
 };
@@ -44,7 +44,7 @@ class ServerRecords final : RecordUpdate::Editor, api::Feed, api::Caller, port::
   bool is_token_pending() const;
 
  private:
-  enum class Task : uint8_t { kToken, kNames, kAdmin };
+  enum class Task : uint8_t { kToken, kNames, kAdmin, kAdminList };
   Result<std::string> revise(json::Node record) override;
   void on_updated(Result<> outcome) override;
   void on_change(const api::Change& change) override;
@@ -53,6 +53,7 @@ class ServerRecords final : RecordUpdate::Editor, api::Feed, api::Caller, port::
   void store_token();
   void start(Task task, std::string record);
   std::string names_text() const;
+  std::string admin_list_text(json::Node record) const;  // empty: it is up to date
   bool is_admin_accepted(json::Node record) const;
 
   CredentialContext context_;

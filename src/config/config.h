@@ -22,6 +22,7 @@ struct Config : ClusterNetworks {
   std::string config = "/etc/coracle/config.yaml";
   std::string boot_config;
   std::string kernel_cmdline;
+  bool has_secret_on_kernel_cmdline = false;
   std::string data_dir;
   std::string run_dir;
   std::string node_name;
@@ -75,6 +76,7 @@ struct Config : ClusterNetworks {
   std::string join;  // separated by commas
   std::string token;
   std::string token_file;
+  std::string server_token;
   std::string ttl;
   int64_t uses = 0;
   std::string role;
@@ -137,10 +139,13 @@ struct Config : ClusterNetworks {
   std::string user;
   std::vector<std::string> group;
   bool disable_agent = false;
+  bool ignore_network_policies = false;
   bool wait = false;
   std::string timeout;
   bool finish = false;
   bool force = false;
+  bool keep_claims = false;
+  std::string retirement;
   bool follow = false;
   bool previous = false;
   int64_t ui_port = 0;
@@ -192,6 +197,7 @@ enum Commands : uint32_t {
   kLogsCommand = 524288,
   kUiCommand = 1048576,
   kClaimBackupCommand = 2097152,
+  kResetCommand = 4194304,
 };
 
 struct Option {

@@ -59,6 +59,12 @@ std::vector<std::string> kernel_words(std::string_view line) {
   return words;
 }
 
+// A card that is pulled too early can have zeros in place of the text, or only a byte order mark.
+bool is_blank_file(std::string_view text) {
+  using namespace std::string_view_literals;
+  return text.find_first_not_of(" \t\r\n\0\xEF\xBB\xBF\xFE\xFF"sv) == text.npos;
+}
+
 bool is_default_path(std::string_view option, const std::string& path) {
   return path == find_option(option)->otherwise;
 }
@@ -131,8 +137,16 @@ Result<> ConfigFiles::read_main(const std::string& path) {
 
 Result<> ConfigFiles::read_boot(const std::string& path) {
   if (path.empty()) return {};
-  if (disk_.stat(path)) return tolerate(read_yaml(path), path);
   // Without its provisioning file, a device that was meant to join creates a cluster.
+  if (const Result<port::FileStat> stat = disk_.stat(path)) {
+    if (stat->type != port::FileType::kFile) return tolerate(read_yaml(path), path);
+    const Result<std::string> text = disk_.read_file(path, kConfigBytesMax);
+    if (!text || !is_blank_file(*text)) return tolerate(read_yaml(path), path);
+    config_.skipped.push_back(
+        path +
+        " is empty, as if it had not been saved; write it again, or remove it to create a cluster");
+    return {};
+  }
   const std::string stem = path.substr(0, path.rfind('.'));
   for (const std::string& misnamed : {path + ".txt", stem + ".yml", stem + ".txt"}) {
     if (disk_.stat(misnamed))
@@ -160,9 +174,12 @@ Result<> ConfigFiles::read_kernel_command_line(const std::string& path) {
     else if (option->type == OptionType::kSwitch)
       set = source.set(*option, "true");
     TRY(tolerate(std::move(set), path));
-    if (key == "token" || key == "etcd-s3-secret-key")
-      config_.warnings.push_back(join({path, ": every user and Pod on this device can read the ",
-                                       key, "; prefer coracle.yaml"}));
+    if (!has_word("token server-token etcd-s3-secret-key etcd-s3-session-token etcd-s3-proxy", ' ',
+                  key))
+      continue;
+    config_.has_secret_on_kernel_cmdline = true;
+    config_.warnings.push_back(
+        join({path, ": every user of this device can read the ", key, "; prefer coracle.yaml"}));
   }
   return {};
 }

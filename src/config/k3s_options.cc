@@ -20,7 +20,8 @@ constexpr K3sAnswer kK3sAnswers[] = {
     {"cluster-init", "remove it; a server without `join` creates a cluster that others can join"},
     {"cluster-reset-restore-path", "use `coracle restore FILE`"},
     {"agent-token agent-token-file",
-     "use `coracle token create --role agent`, and give agents the result as `token`"},
+     "give agents' token as `token` and that of servers as `server-token`, or use `coracle token "
+     "create --role agent`"},
     {"https-listen-port supervisor-port apiserver-port", "use `port`"},
     {"apiserver-bind-address", "use `bind-address`"},
     {"flannel-iface", "use `node-interface`"},
@@ -59,14 +60,20 @@ constexpr K3sAnswer kK3sAnswers[] = {
     {"service-node-port-range", "the range is always 30000-32767"},
     {"default-local-storage-path", "claims are in <data-dir>/storage; mount the disk there"},
     {"kubelet-arg",
-     "there is no kubelet; use `max-pods`, `eviction-hard`, `image-gc-high-threshold`, "
-     "`image-gc-low-threshold`, `node-label` and `node-taint`"},
+     "there is no kubelet; use `max-pods`, `eviction-hard`, `system-reserved`, "
+     "`allowed-unsafe-sysctls`, `image-gc-high-threshold`, "
+     "`image-gc-low-threshold`, `shutdown-grace-period`, `resolv-conf`, `cluster-dns`, "
+     "`pod-manifest-path`, `kubelet-dir`, `rotate-server-certificates`, `node-ip`, `node-label` "
+     "and `node-taint`"},
     {"kube-scheduler-arg", "there is no kube-scheduler; use `scheduler-profile`"},
     {"kube-apiserver-arg",
      "there is no kube-apiserver; write `oidc-NAME=VALUE` as the key `oidc-NAME: VALUE`, and "
      "likewise `authentication-config`; for others, use `audit-log-maxsize`, `certificate-life` "
      "and `tls-san`"},
-    {"kube-controller-* kube-proxy-arg", "remove it; the component is built in and has no flags"},
+    {"kube-controller-*",
+     "remove it; the controllers are built in, and `node-cidr` fixes a node's Pod range"},
+    {"kube-proxy-arg",
+     "remove it; the proxy is built in, and its only option is `proxy-health-port`"},
     {"docker image-service-endpoint default-runtime",
      "containers run with crun, or in the CRI runtime at `container-runtime-endpoint`"},
     {"snapshotter", "remove it; image layers always use overlayfs"},

@@ -387,4 +387,8 @@ Result<> check_data_directory(const std::string& path, port::Disk& disk) {
   return {};
 }
 
+api::ListenerPorts listener_ports(const Config& config) {
+  return {config.role == "server", config.port, config.vxlan_port, config.proxy_health_port};
+}
+
 }  // namespace coracle

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "api/network/listeners.h"
 #include "base/ip.h"
 #include "base/result.h"
 #include "config/config.h"
@@ -62,5 +63,7 @@ Result<std::string> find_node_name(const Config& config, port::Disk& disk);
 
 // The data directory must be on a file system that overlayfs can use as its upper layer.
 Result<> check_data_directory(const std::string& path, port::Disk& disk);
+
+api::ListenerPorts listener_ports(const Config& config);
 
 }  // namespace coracle

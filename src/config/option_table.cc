@@ -143,6 +143,10 @@ constexpr Option kOptions[] = {
     OptionRow("token-file", "FILE", &Config::token_file)
         .of(kDaemons)
         .help("file that contains the join token"),
+    OptionRow("server-token", "TOKEN", &Config::server_token)
+        .of(kServer)
+        .help("join token that admits servers, for the cards of servers only; the first server "
+              "accepts it, and the others join with it in place of token"),
     OptionRow("disable-agent", &Config::disable_agent)
         .of(kServer | kCheck)
         .persistent()
@@ -156,6 +160,10 @@ constexpr Option kOptions[] = {
         .computed_default("as in kubectl; on a server, <data-dir>/admin.kubeconfig")
         .help("kubeconfig for requests to the API; an agent joins an ordinary Kubernetes with it, "
               "and only then reads cluster-cidr, service-cidr, cluster-dns and cluster-domain"),
+    OptionRow("ignore-network-policies", &Config::ignore_network_policies)
+        .of(kAgent)
+        .help("on an agent of an ordinary Kubernetes: run Pods without enforcing NetworkPolicies, "
+              "so that the node needs no permission to read them"),
     OptionRow("rotate-server-certificates", &Config::rotate_server_certificates)
         .of(kAgent)
         .persistent()
@@ -222,9 +230,9 @@ constexpr Option kOptions[] = {
         .of(kServer)
         .help("additional DNS name or IP address for the server certificate"),
     OptionRow("write-kubeconfig", "FILE", &Config::write_kubeconfig)
-        .of(kServer)
+        .of(kServer | kResetCommand)
         .computed_default("<data-dir>/admin.kubeconfig")
-        .help("where the server writes the admin kubeconfig"),
+        .help("where the server also writes the admin kubeconfig; other entries of that file stay"),
     OptionRow("write-kubeconfig-mode", "MODE", &Config::write_kubeconfig_mode)
         .of(kServer)
         .computed_default("0600")
@@ -589,13 +597,24 @@ constexpr Option kOptions[] = {
         .computed_default("<data-dir>/pki/secrets.key")
         .help("key file that decrypts the backup"),
     OptionRow("force", &Config::force)
-        .of(kServer | kNodeCommand | kCertificateCommand | kVolumeCommand | kClaimBackupCommand)
+        .of(kServer | kNodeCommand | kCertificateCommand | kVolumeCommand | kClaimBackupCommand |
+            kResetCommand)
         .help("with revoke: accept your own name or an unlisted one; with --finish: proceed "
               "although some "
               "nodes lack the new CA; with server and restore: replace former servers that still "
               "have a quorum, or create a cluster although another one expects this device; with "
               "volume and backup restore: give up the present data of the claim, and delete Pods "
-              "that cannot return"),
+              "that cannot return; with retire: give up such claims and Pods; with reset: do not "
+              "ask"),
+    OptionRow("keep-claims", &Config::keep_claims)
+        .of(kResetCommand)
+        .flag_only()
+        .help("erase everything but the data of claims"),
+    OptionRow("retirement", "ID", &Config::retirement)
+        .of(kResetCommand)
+        .flag_only()
+        .help("set by `coracle node retire`: leave the cluster, reset without asking, and report "
+              "the result in an Event"),
 
     OptionRow("name", "NAME", &Config::image_name)
         .begins_group("Other flags")
@@ -618,9 +637,9 @@ constexpr Option kOptions[] = {
         .flag_only()
         .help("with move, import and restore: node that gets the data"),
     OptionRow("disable-eviction", &Config::disable_eviction)
-        .of(kVolumeCommand | kClaimBackupCommand)
+        .of(kVolumeCommand | kClaimBackupCommand | kNodeCommand)
         .flag_only()
-        .help("with move, import, recover and restore: delete the claim's Pods although a "
+        .help("with move, import, recover, restore and retire: delete the Pods although a "
               "disruption budget "
               "forbids it; `move --force` implies this"),
     OptionRow("context", "NAME", &Config::context)
@@ -654,7 +673,7 @@ constexpr Option kOptions[] = {
         .of(kWaitingCommand)
         .flag_only()
         .computed_default("5m")
-        .help("with --wait: how long to try, such as 90s or 10m; 0 for no limit"),
+        .help("with --wait and retire: how long to try, such as 90s or 10m; 0 for no limit"),
     OptionRow("output", "text|json", &Config::output)
         .of(kListingCommand)
         .letter('o')

@@ -58,6 +58,7 @@ class CredentialHandler::Command final : cluster::RecordUpdate::Editor, api::Cal
   std::string record_name();
   Result<std::string> revise(json::Node record) override;
   Result<std::string> revoke_node(api::NodeRecord node);
+  Result<std::string> revoke_admin_certificates(api::UserRecord admin);
   Result<std::string> revoke_user(api::UserRecord user);
   Result<std::string> rotate(cluster::RotationRecord record);
   std::string_view state_of(const api::UserRecord::Certificate& certificate,
@@ -80,6 +81,9 @@ class CredentialHandler::Command final : cluster::RecordUpdate::Editor, api::Cal
   std::vector<std::string> doomed_tokens_;  // names of Secrets to delete
   bool update_again_ = false;               // after those are deleted
   bool has_deleted_tokens_ = false;
+  // Those of a former server, which go into the record of the user admin in a second update.
+  std::vector<api::UserRecord::Certificate> admin_certificates_;
+  bool revokes_admin_ = false;
   std::string text_;
 };
 
@@ -102,6 +106,7 @@ std::string CredentialHandler::Command::record_name() {
 
 Result<std::string> CredentialHandler::Command::revise(json::Node record) {
   doomed_tokens_.clear();
+  if (revokes_admin_) return revoke_admin_certificates(api::read_user_record(record));
   if (what_ == "node revoke") return revoke_node(api::read_node_record(record));
   if (what_ == "credential revoke") return revoke_user(api::read_user_record(record));
   if (what_ == "credential add") {
@@ -119,8 +124,8 @@ Result<std::string> CredentialHandler::Command::revoke_node(api::NodeRecord node
                           [&](const store::Member& each) { return each.name == subject_; }))
     return fail(
         Code::kConflict,
-        join({"\"", subject_, "\" is a server and holds the CA's key: run `coracle member remove ",
-              subject_, "`, this command, and then `coracle certificate rotate-ca`"}));
+        join({"\"", subject_, "\" is a server and holds the CA's key: use `coracle node retire ",
+              subject_, "`, or first `coracle member remove ", subject_, "`"}));
   if (node.name.empty() && !force_ && !context_.store.get(api::kNode, {}, subject_))
     return fail(Code::kNotFound,
                 join({"node \"", subject_, "\" not found; if its Node was deleted, add --force"}));
@@ -145,7 +150,29 @@ Result<std::string> CredentialHandler::Command::revoke_node(api::NodeRecord node
     text_ +=
         "other join tokens exist; revoke any that were stored on the device (`coracle token "
         "list`)\n";
+  json::Tree tree;
+  const api::ObjectRef listed =
+      context_.store.get(api::kConfigMap, api::kRecordNamespace,
+                         api::record_name(api::kAdminCertificatesRecord, subject_));
+  admin_certificates_ = api::read_user_record(api::parse_record(listed, tree)).certificates;
+  if (!admin_certificates_.empty()) {
+    text_ +=
+        "its admin.kubeconfig is revoked too; unless the device is reset, only `coracle "
+        "certificate rotate-ca` makes the CA's key on its disk useless\n";
+  }
   return node.text();
+}
+
+Result<std::string> CredentialHandler::Command::revoke_admin_certificates(api::UserRecord admin) {
+  admin.name = "admin";
+  for (api::UserRecord::Certificate certificate : admin_certificates_) {
+    std::erase_if(admin.certificates, [&](const api::UserRecord::Certificate& each) {
+      return each.serial == certificate.serial;
+    });
+    certificate.revoked = true;
+    admin.certificates.push_back(std::move(certificate));
+  }
+  return admin.text();
 }
 
 Result<std::string> CredentialHandler::Command::revoke_user(api::UserRecord user) {
@@ -259,6 +286,8 @@ void CredentialHandler::Command::on_updated(Result<> outcome) {
     doomed_tokens_.pop_back();
     return context_.client.submit(std::move(call), *this, 0);
   }
+  if (outcome && !admin_certificates_.empty() && !std::exchange(revokes_admin_, true))
+    return update_.start(api::record_name("user", "admin"));
   if (outcome && update_again_) return update_.start(record_name());
   if (what_.starts_with("certificate")) text_ = rotation_status();
   if (outcome && what_.ends_with("revoke"))

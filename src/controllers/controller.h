@@ -13,6 +13,8 @@
 #include <vector>
 
 #include "api/client.h"
+#include "api/network/listeners.h"
+#include "api/pod/relocation.h"
 #include "base/result.h"
 #include "base/time.h"
 #include "controllers/news.h"
@@ -147,6 +149,8 @@ struct Now {
   ReadAhead* read_ahead = nullptr;         // null: the plan reads its Pods itself
   PlanMemory* memory = nullptr;            // null: no limit
   port::Random* random = nullptr;          // only for secrets
+  api::Relocation* scheduler = nullptr;    // null: there is none to ask
+  api::ListenerPorts listeners = {};
 };
 
 using Keys = std::set<api::Key>;

@@ -41,7 +41,7 @@ struct Deleter final : api::Visitor {
     bytes += instance->text().size();
     return !is_full();
   }
-  void on_unreadable() override {
+  void on_unreadable(std::string_view) override {
     found = true;
     plan.again_after = kRetryUnreadable;
   }

@@ -51,7 +51,7 @@ bool has_dependents(const api::State& state, std::string_view uid) {
 bool has_unreadable_dependent(const api::State& state, std::string_view uid) {
   struct Search final : api::Visitor {
     bool visit(const api::ObjectRef&) override { return !found; }
-    void on_unreadable() override { found = true; }
+    void on_unreadable(std::string_view) override { found = true; }
     bool found = false;
   } search;
   state.list_owned_by(uid, search);

@@ -59,7 +59,7 @@ class Sweep final : public api::Visitor {
   }
   // It holds the namespace, and with a Pod all that the Pod may use, until it is repaired or
   // deleted.
-  void on_unreadable() override {
+  void on_unreadable(std::string_view) override {
     ++left;
     plan_.again_after = kRetryUnreadable;
   }

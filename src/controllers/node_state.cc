@@ -4,6 +4,7 @@
 #include "api/conditions.h"
 #include "api/pod/failover.h"
 #include "api/pod/node_terms.h"
+#include "api/pod/pod_amounts.h"
 #include "api/quantity.h"
 #include "controllers/census.h"
 
@@ -30,8 +31,8 @@ bool has_out_of_service_taint(json::Node node) {
 bool could_run_on(json::Node pod_spec, json::Node node) {
   for (const json::Node container : pod_spec["containers"]) {
     for (const json::Node request : container["resources"]["requests"]) {
-      if (api::compare_quantities(request.string("0"),
-                                  node["status"]["allocatable"][request.key()].string("0")) > 0)
+      if (api::pod_amount(pod_spec, "requests", request.key(), api::quantity_millis) >
+          api::quantity_millis(node["status"]["allocatable"][request.key()].string()).value_or(0))
         return false;
     }
   }

@@ -21,6 +21,10 @@ namespace coracle::controllers {
 namespace {
 
 constexpr Duration kFailoverRecheck = seconds(5);  // Another node may become ready.
+constexpr Duration kSchedulerRecheck = milliseconds(200);
+constexpr size_t kCandidateNodesMax = 100;
+// After the 40 s in which its Node stays Ready, a stopped daemon has this long to return.
+constexpr Duration kStoppedDaemonGrace = seconds(80);
 
 bool has_volumes_on(const Now& now, const Parsed& pod, const Parsed& node) {
   for (const json::Node source : pod.node["spec"]["volumes"]) {
@@ -38,15 +42,21 @@ bool has_volumes_on(const Now& now, const Parsed& pod, const Parsed& node) {
   return true;
 }
 
-bool can_run_elsewhere(const Now& now, const Parsed& pod) {
-  const json::Node spec = pod.node["spec"];
-  return std::ranges::any_of(now.census.nodes(), [&](const auto& each) {
+using Answer = api::Relocation::Answer;
+
+Answer find_other_node(const Now& now, const Parsed& pod) {
+  std::vector<std::string> nodes;
+  for (const auto& [name, known] : now.census.nodes()) {
     const api::ObjectRef object =
-        each.second.ready ? now.state.get(api::kNode, {}, each.first) : api::ObjectRef();
-    if (!object) return false;
+        known.ready ? now.state.get(api::kNode, {}, name) : api::ObjectRef();
+    if (!object) continue;
     const Parsed node = parse(object);
-    return could_run_on(spec, node.node) && has_volumes_on(now, pod, node);
-  });
+    if (!could_run_on(pod.node["spec"], node.node) || !has_volumes_on(now, pod, node)) continue;
+    nodes.emplace_back(name);
+    if (nodes.size() == kCandidateNodesMax) break;
+  }
+  if (nodes.empty()) return Answer::kFitsNowhere;
+  return now.scheduler != nullptr ? now.scheduler->find_other_node(*pod.ref, nodes) : Answer::kFits;
 }
 
 // Its successor would not go to the same node again.
@@ -95,13 +105,25 @@ Result<api::Plan> plan_failover(const Now& now, const api::Key& key) {
   const bool has_failed =
       ready["status"].string() == "Unknown" || ready["reason"].string().starts_with("DataDisk");
   if (!has_failed && !is_shutting_down(now.state, key.name)) return plan;
+  if (ready["status"].string() == "Unknown" && api::has_stopped_daemon(*object)) {
+    const Duration left =
+        kStoppedDaemonGrace - now.ages.since(*object, ready["lastTransitionTime"]);
+    if (left.ns > 0) {
+      look_again(plan, left);
+      return plan;
+    }
+  }
   now.census.for_each_pod_on(now.state, key.name, [&](const Parsed& pod) {
     const bool is_fast = api::wants_fast_failover(*pod.ref);
     const bool leaves =
         has_failed ? is_fast && pod.node["metadata"]["deletionGracePeriodSeconds"].integer(1) > 0
                    : !pod.ref->deleting() && (is_fast || leaves_at_shutdown(pod.node, node.node));
     if (!leaves || !is_replaceable(now, pod, node.node) || defer_if_full(plan)) return;
-    if (!can_run_elsewhere(now, pod)) {
+    const Answer answer = find_other_node(now, pod);
+    if (answer == Answer::kUnknown) return look_again(plan, kSchedulerRecheck);
+    // After a failure the successor may wait for room, or preempt: nothing says that the node
+    // returns.
+    if (answer == Answer::kFitsNowhere || (answer == Answer::kFitsAfterOthers && !has_failed)) {
       if (!has_failed) return;
       plan.notes.push_back({reference_to(*pod.ref), true, "FailoverBlocked",
                             "No ready node suits the Pod and has current data of all its claims"});

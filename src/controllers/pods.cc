@@ -110,6 +110,12 @@ bool is_available(const Now& now, const Parsed& pod, int64_t min_ready_seconds) 
   return is_ready(pod.node) && until_available(now, pod, min_ready_seconds).ns <= 0;
 }
 
+bool may_be_available(const Now& now, const Parsed& pod, int64_t min_ready_seconds) {
+  const std::optional<Wall> since = parse_rfc3339(ready_since(pod.node).string());
+  return is_available(now, pod, min_ready_seconds) ||
+         (is_ready(pod.node) && since && *since + seconds(min_ready_seconds) <= now.wall);
+}
+
 json::Node new_pod(json::Tree& tree, const api::Object& owner, json::Node model) {
   const json::Node pod = tree.make_object();
   pod.set("kind", "Pod");

@@ -23,6 +23,9 @@ bool is_active(json::Node pod);  // has not ended and is not being deleted
 bool is_ready(json::Node pod);   // condition Ready is True
 // How long a ready pod must stay so to be available, which it is when nothing is left of that.
 Duration until_available(const Now& now, const Parsed& pod, int64_t min_ready_seconds);
+// By the leader's own watch or by the Pod's timestamp, which clients use and which is up to a
+// second earlier.
+bool may_be_available(const Now& now, const Parsed& pod, int64_t min_ready_seconds);
 // Ready for at least min_ready_seconds.
 bool is_available(const Now& now, const Parsed& pod, int64_t min_ready_seconds);
 

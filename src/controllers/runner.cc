@@ -261,7 +261,9 @@ Now Runner::now_for(const Task& task, ReadAhead* pods, PlanMemory& memory) {
           pool_,
           pods,
           &memory,
-          &random_};
+          &random_,
+          scheduler_,
+          listeners_};
 }
 
 ReadAhead Runner::pods_of(const Task& task) {

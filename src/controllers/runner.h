@@ -46,6 +46,8 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   void sign_with(Signer& signer) { signer_ = &signer; }
   // Somebody else sees to Services of type LoadBalancer.
   void leave_load_balancers() { balances_ = false; }
+  void consult(api::Relocation& scheduler) { scheduler_ = &scheduler; }
+  void reserve(const api::ListenerPorts& listeners) { listeners_ = listeners; }
   void allocate_from(const api::AddressPool& pool) { pool_ = &pool; }
   // For the objects that one plan holds at once.
   void limit_plan_memory(size_t bytes) { plan_bytes_max_ = bytes; }
@@ -160,6 +162,8 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   uint64_t overdue_below_ = 0;  // their tokens are
   bool started_ = false;
   bool balances_ = true;
+  api::Relocation* scheduler_ = nullptr;
+  api::ListenerPorts listeners_;
   const api::AddressPool* pool_ = nullptr;
 };
 

@@ -11,13 +11,12 @@
 #include "cluster/recovery/data_format.h"
 #include "cluster/recovery/rehearsal.h"
 #include "cluster/startup/node_name.h"
-#include "config/image_settings.h"
 #include "config/memory_budget.h"
 #include "control/health.h"
-#include "control/stop_control.h"
 #include "daemon/daemon_run.h"
 #include "daemon/linux_platform.h"
 #include "daemon/log_saver.h"
+#include "daemon/option_checks.h"
 #include "node/memory_limit.h"
 #include "port/linux/problem_log.h"
 #include "port/linux/service/fatal_signals.h"
@@ -43,15 +42,6 @@ void note_fatal_signal(int signal) {
   port_linux::end_daemon_log_in_signal_handler(signal);
 }
 
-Result<Level> log_level(const std::string& text) {
-  if (text == "error") return Level::kError;
-  if (text == "warn") return Level::kWarn;
-  if (text == "info") return Level::kInfo;
-  if (text == "debug") return Level::kDebug;
-  return fail(Code::kBadRequest, join({"log-level: invalid value \"", text,
-                                       "\": expected error, warn, info or debug"}));
-}
-
 Result<port_linux::IsolatedNetwork> isolate_rehearsal(const Config& config) {
   TRY(port_linux::Machine().disk().make_directories(config.run_dir, 0755));
   LOG(kInfo, "daemon: this is a rehearsal; the server and its Pods reach no network");
@@ -61,12 +51,21 @@ Result<port_linux::IsolatedNetwork> isolate_rehearsal(const Config& config) {
 
 }  // namespace
 
+Result<Level> parse_log_level(const std::string& text) {
+  if (text == "error") return Level::kError;
+  if (text == "warn") return Level::kWarn;
+  if (text == "info") return Level::kInfo;
+  if (text == "debug") return Level::kDebug;
+  return fail(Code::kBadRequest, join({"log-level: invalid value \"", text,
+                                       "\": expected error, warn, info or debug"}));
+}
+
 // Each run has a new machine, so that nothing of the one before, such as a hung job, delays it.
 Result<int> run_daemon(const Config& given) {
   Config config = given;
-  set_log_level(TRY(log_level(config.log_level)));
+  TRY(check_options(config));
+  set_log_level(TRY(parse_log_level(config.log_level)));
   port_linux::collect_problems();
-  TRY(control::parse_shutdown_grace_period(config.shutdown_grace_period));
   std::optional<port_linux::IsolatedNetwork> isolation;
   if (config.rehearsal) isolation.emplace(TRY(isolate_rehearsal(config)));
   std::unique_ptr<port_linux::PidFile> pid_file;
@@ -83,7 +82,6 @@ Result<int> run_daemon(const Config& given) {
     machine.budget().process_fits_in = port_linux::fits_in_memory;
     if (config.memory_budget.empty())
       machine.budget().agent_bytes_max = budget::default_agent_bytes(available);
-    TRY(check_image_settings(machine.disk(), config));
     TRY(machine.disk().make_directories(config.run_dir, 0755));
     if (pid_file == nullptr) {
       pid_file = TRY(port_linux::PidFile::take(config.pid_file));

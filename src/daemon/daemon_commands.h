@@ -2,6 +2,7 @@
 // `coracle server` and `coracle agent`.
 #pragma once
 
+#include "base/log.h"
 #include "base/result.h"
 #include "config/config.h"
 
@@ -9,5 +10,7 @@ namespace coracle::daemon {
 
 // Returns the exit code when the daemon has stopped.
 Result<int> run_daemon(const Config& config);
+
+Result<Level> parse_log_level(const std::string& text);
 
 }  // namespace coracle::daemon

@@ -55,7 +55,6 @@ Result<Input> DaemonRun::perform(Effect effect) {
     case Effect::kNone:
       return Input::kNone;
     case Effect::kInspect:
-      TRY(check_network_options(config_));
       TRY(prepare_directories());
       role_ = make_role();
       return role_->perform(effect);

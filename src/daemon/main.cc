@@ -10,6 +10,7 @@
 
 #include "cli/cli.h"
 #include "daemon/daemon_commands.h"
+#include "daemon/option_checks.h"
 
 extern "C" char** environ;  // NOLINT: the name is POSIX's
 
@@ -57,5 +58,6 @@ int main(int count, char** values) {
       environment.emplace_back(text.substr(0, equals), text.substr(equals + 1));
     }
   }
-  return coracle::cli::run_command_line(arguments, environment, coracle::daemon::run_daemon);
+  return coracle::cli::run_command_line(
+      arguments, environment, {coracle::daemon::run_daemon, coracle::daemon::check_configuration});
 }

@@ -71,6 +71,10 @@ Result<> NodeNetwork::start(api::Client& node_client,
                                                  api::EventSource{"kube-proxy", layout_.node_name});
   proxy::ProxyOptions rules = proxy_options(config_, layout_);
   rules.events = events_.get();
+  rules.listeners = listener_ports(config_);
+  rules.node_ips = {layout_.node_ip};
+  if (layout_.node_ip6) rules.node_ips.push_back(*layout_.node_ip6);
+  rules.api_vip = layout_.api_vip;
   rules.gateway = layout_.gateway();
   rules.rule_bytes_max = machine_.budget().request_bytes_max;
   proxy_ = std::make_unique<proxy::ServiceProxy>(proxy_client, clock, machine_.packet_filter(),
@@ -123,8 +127,17 @@ Result<> NodeNetwork::start(api::Client& node_client,
   return {};
 }
 
+Result<> NodeNetwork::set_up_bridge() {
+  const std::string& bridge = config_.bridge;
+  forwarding_ = machine_.forwarding().apply(
+      {{bridge, node::tunnel_link_name(bridge), node::wireguard_link_name(bridge)},
+       layout_.node_cidr.six.has_value(),
+       config_.run_dir + node::kForwardingStateFile});
+  return reconciler_.reconcile();
+}
+
 void NodeNetwork::on_host_changed() {
-  static_cast<void>(reconciler_.reconcile());  // a failure is in the status
+  static_cast<void>(set_up_bridge());  // a failure is in the status
 }
 
 void NodeNetwork::on_reconciled() {
@@ -169,12 +182,21 @@ Result<std::string> NodeNetwork::report(bool probes) {
   root.set("domain", config_.cluster_domain);
   root.set("wireguardPort", config_.wireguard_port);
   root.set("wireguardLink", node::wireguard_link_name(config_.bridge));
+  if (forwarding_) {
+    for (const std::string_view link : forwarding_->ip4)
+      root.object("notRouted").array("IPv4").append(link);
+    for (const std::string_view link : forwarding_->ip6)
+      root.object("notRouted").array("IPv6").append(link);
+  }
   TRY(routes_->report(root));
   return json::write(root);
 }
 
 node::NetworkStatus NodeNetwork::status() const {
   node::NetworkStatus status = reconciler_.status();
+  if (!forwarding_)
+    node::add_warning(status, "ForwardingBlocked",
+                      "cannot turn on forwarding: " + forwarding_.error().message);
   if (pods_ == nullptr) return status;
   if (const std::string problem = proxy_->problem(); !problem.empty())
     node::add_warning(status, "ServiceRulesFailed", problem);

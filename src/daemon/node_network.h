@@ -12,6 +12,7 @@
 #include "node/network/network_reconciler.h"
 #include "node/peer_routes.h"
 #include "node/wireguard/pod_encryption.h"
+#include "port/forwarding.h"
 #include "port/linux/machine.h"
 #include "proxy/dns_server.h"
 #include "proxy/health_server.h"
@@ -30,7 +31,7 @@ class NodeNetwork final : public node::PodNetwork,
  public:
   NodeNetwork(port_linux::Machine& machine, const Config& config, const Layout& layout);
 
-  Result<> set_up_bridge() { return reconciler_.reconcile(); }
+  Result<> set_up_bridge();
   // Once the clients' state is complete. `pods` must stay until this is destroyed or no turn
   // follows.
   Result<> start(api::Client& node_client,
@@ -51,6 +52,7 @@ class NodeNetwork final : public node::PodNetwork,
   port_linux::Machine& machine_;
   const Config& config_;
   const Layout layout_;
+  Result<port::ClosedLinks> forwarding_{port::ClosedLinks()};
   node::NetworkReconciler reconciler_;
   node::NetworkedPods* pods_ = nullptr;
   std::unique_ptr<api::EventRecorder> events_;

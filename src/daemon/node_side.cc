@@ -147,8 +147,8 @@ void NodeSide::start_updater() {
       node::ImagePorts{machine_.clock(), machine_.disk(), machine_.random(), machine_.queues()},
       port_linux::plugin_host(), agent_->images(),
       node::UpdateOptions{node_name_, agent_->surroundings().machine.boot_id,
-                          config_.data_dir + "/update", config_.run_dir,
-                          environment_variable("PATH")});
+                          config_.data_dir + "/update", config_.data_dir + "/slots.json",
+                          config_.run_dir, environment_variable("PATH")});
 }
 
 Result<> NodeSide::check_runtime() const {
@@ -184,6 +184,12 @@ Result<node::AgentOptions> NodeSide::options(const Layout& layout, NodeRole role
   options.hardware_digest = config_.hardware_digest;
   TRY(apply_image_settings(config_, options));
   TRY(apply_pod_settings(config_, machine_.disk(), options));
+  options.has_secret_cmdline = config_.has_secret_on_kernel_cmdline;
+  // The kernel's log repeats its command line.
+  if (options.has_secret_cmdline &&
+      !machine_.disk().write_file("/proc/sys/kernel/dmesg_restrict", "1", 0644))
+    LOG(kWarn,
+        "daemon: cannot set kernel.dmesg_restrict; Pods may find the token in the kernel's log");
   options.run_directory = config_.run_dir;
   options.kubelet_directory = config_.kubelet_dir.empty() ? node::default_kubelet_directory(
                                                                 machine_.disk(), config_.run_dir)

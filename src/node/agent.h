@@ -51,6 +51,8 @@ class Agent final : public api::PodLogs,
 
   // Stops all Pods so that they start again with the next agent, and starts none from now on.
   void shut_down(Duration grace, ShutdownListener& listener);
+  // Asks the cluster not to take the daemon's absence for a failure. False: that is not needed.
+  bool announce_daemon_stop() { return !shutdown_ && node_.registration.announce_daemon_stop(); }
 
   void use_tick_listener(TickListener* listener) { tick_listener_ = listener; }
   void set_runtime_problem(std::string problem);  // The Node is NotReady while there is one.

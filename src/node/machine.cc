@@ -93,8 +93,9 @@ Platform read_platform(port::Disk& disk) {
   return host_platform(architecture(), cpuinfo ? *cpuinfo : "");
 }
 
-Machine read_machine(port::Disk& disk) {
+Machine read_machine(port::Disk& disk, bool has_secret_cmdline) {
   Machine machine;
+  machine.has_secret_cmdline = has_secret_cmdline;
   machine.cpus =
       std::max<int64_t>(1, count_of_list(first_line(disk, "/sys/devices/system/cpu/online")));
   machine.memory_bytes = memory_total(disk);

@@ -28,11 +28,12 @@ inline constexpr Duration kKubeletHeartbeat = seconds(10);
 
 struct AgentOptions {
   std::string node_name;
-  std::string hardware_digest;     // empty: unknown
-  std::string data_directory;      // "/var/lib/coracle": pods/ and images/ are made in it
-  std::string run_directory;       // "/run/coracle": in memory on a device
-  std::string log_link_directory;  // "/var/log": see log_links.h; empty: no links
-  Networks pod_cidr;               // of this node; the first address is the bridge's
+  std::string hardware_digest;      // empty: unknown
+  bool has_secret_cmdline = false;  // see Machine
+  std::string data_directory;       // "/var/lib/coracle": pods/ and images/ are made in it
+  std::string run_directory;        // "/run/coracle": in memory on a device
+  std::string log_link_directory;   // "/var/log": see log_links.h; empty: no links
+  Networks pod_cidr;                // of this node; the first address is the bridge's
   std::string bridge = "coracle0";
   bool has_connman_link_names = false;  // for new Pods; see runtime/links.h
   std::string cgroup_parent = "coracle";

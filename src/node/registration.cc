@@ -166,6 +166,12 @@ void Registration::sync_node() {
   if (!patch_metadata(node)) patch_status(*stored, node);
 }
 
+bool Registration::announce_daemon_stop() {
+  is_daemon_stopping_ = wants_fast_heartbeat_;
+  if (is_daemon_stopping_) schedule();
+  return is_daemon_stopping_;
+}
+
 void Registration::create_node() {
   json::Tree tree;
   const json::Node node = tree.make_object();
@@ -213,9 +219,11 @@ bool Registration::patch_metadata(json::Node node) {
   annotate(api::kReportsDirectories, "true");
   annotate(api::kHeartbeatAnnotation, heartbeat_seconds(options_));
   annotate(api::kReplication, options_.replication);
+  const std::string_view boot_id = sources_->machine.boot_id;
   if (has_fast_heartbeat_ == wants_fast_heartbeat_)
     annotate(api::kFastHeartbeatAnnotation,
-             has_fast_heartbeat_ ? std::string_view(sources_->machine.boot_id) : "");
+             has_fast_heartbeat_ && !is_daemon_stopping_ ? boot_id : "");
+  annotate(api::kDaemonStoppedAnnotation, is_daemon_stopping_ ? boot_id : "");
   annotate(api::kHardwareAnnotation, options_.hardware_digest);
   if (node["spec"]["podCIDR"].string().empty() && !is_range_taken_)
     api::put_pod_cidrs(patch.object("spec"), options_.pod_cidr);

@@ -58,6 +58,7 @@ class Registration final : api::Caller, port::Alarm, port::TurnEnd {
   };
   void start(const Sources& sources);
   void use_fast_heartbeat(bool is_fast);  // for Pods that fail over quickly
+  bool announce_daemon_stop();            // false: no such Pod runs
   void schedule();  // look again at the end of the turn: images changed, the Node was touched
 
  private:
@@ -83,6 +84,7 @@ class Registration final : api::Caller, port::Alarm, port::TurnEnd {
   std::unique_ptr<port::Timer> timer_;
   bool wants_fast_heartbeat_ = false;
   bool has_fast_heartbeat_ = false;  // The first has been answered.
+  bool is_daemon_stopping_ = false;
   bool node_pending_ = false;
   bool lease_pending_ = false;
   bool is_range_taken_ = false;  // The controller assigns another, and the daemon starts again.

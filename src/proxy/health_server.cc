@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "api/ports.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -13,7 +14,6 @@ namespace {
 
 constexpr Duration kHealthListenAgain = seconds(30);
 constexpr std::string_view kHealthContentType = "application/json";
-constexpr uint16_t kProxyStatusPort = 10249;  // at 127.0.0.1; tools ask it for the proxy's mode
 constexpr std::string_view kStatusPortName = "status";
 
 int health_status(bool is_healthy) {
@@ -44,7 +44,8 @@ HealthServer::HealthServer(const Context& context, HealthOptions options)
   if (options_.at.port != 0) {
     ports_[{}] = std::make_unique<Port>(server_, options_.at);
     const ServiceName status{{}, std::string(kStatusPortName)};
-    ports_[status] = std::make_unique<Port>(server_, port::Endpoint{"127.0.0.1", kProxyStatusPort});
+    ports_[status] =
+        std::make_unique<Port>(server_, port::Endpoint{"127.0.0.1", api::kProxyStatusPort});
   }
   context_.client.subscribe(*this);
   api::for_each(context_.client.state(), api::kService, {},
@@ -85,7 +86,7 @@ void HealthServer::listen() {
       each->listener = std::move(*listener);
       continue;
     }
-    if (each->at.port == kProxyStatusPort) continue;  // Nothing depends on it.
+    if (each->at.port == api::kProxyStatusPort) continue;  // Nothing depends on it.
     if (!std::exchange(each->has_failed, true))
       LOG(kWarn, "proxy: cannot listen for health checks; retrying", kv("port", each->at.port),
           kv("error", listener.error().message));

@@ -173,8 +173,13 @@ std::vector<OutsideAddress> outside_addresses(json::Node service,
     const bool lists_this_node = std::ranges::any_of(addresses, [&](const OutsideAddress& each) {
       return std::ranges::count(here.addresses, each.address) > 0;
     });
-    if (lists_this_node && api::is_balanced_by_nodes(service))
-      addresses.push_back({any_like(inner), true});
+    // A node that gets another address without a server cannot correct the status.
+    for (const Ip& current : here.current_addresses) {
+      if (lists_this_node && api::is_balanced_by_nodes(service) &&
+          current.is_ip6() == inner.is_ip6() &&
+          std::ranges::count(addresses, current, &OutsideAddress::address) == 0)
+        addresses.push_back({current, true});
+    }
   }
   for (const json::Node ip : service["spec"]["externalIPs"])
     add(ip, false);
@@ -205,6 +210,16 @@ uint64_t rule_cost(const port::VirtualService& service) {
 
 bool is_at_nodes(json::Node spec) {
   return spec["type"].string() == "NodePort" || spec["type"].string() == "LoadBalancer";
+}
+
+// Only the type NodePort asks for all of the node's networks.
+std::vector<Ip> node_port_addresses(json::Node spec, const Ip& inner, const Place& here) {
+  if (spec["type"].string() == "NodePort") return {any_like(inner)};
+  std::vector<Ip> all;
+  for (const Ip& each : here.current_addresses.empty() ? here.addresses : here.current_addresses) {
+    if (each.is_ip6() == inner.is_ip6() && !is_loopback(each)) all.push_back(each);
+  }
+  return all;
 }
 
 // Its backends leave only when they are dead or cut off, and its clients keep one connection open.
@@ -295,13 +310,14 @@ void plan_family(const Ip& address,
       port::VirtualService added = outer;
       added.at.address = each.address;
       if (each.is_restricted) added.sources = sources;
-      added.is_fallback = each.address.is_any();  // node ports and host ports were there first
       if (!planned.add(std::move(added))) return;
     }
     if (node_port < 1 || node_port > 65535) continue;
-    outer.at.address = any_like(address);
     outer.at.port = static_cast<uint16_t>(node_port);
-    if (!planned.add(outer)) return;
+    for (const Ip& each : node_port_addresses(spec, address, here)) {
+      outer.at.address = each;
+      if (!planned.add(outer)) return;
+    }
     if (!address.is_ip6() && !planned.add(at_localhost(std::move(outer)))) return;
   }
 }

@@ -26,7 +26,8 @@ struct Place {
   std::string_view node;
   std::string_view zone;               // topology.kubernetes.io/zone of the node; empty: unknown
   std::span<const Ip> addresses = {};  // the node's InternalIPs
-  std::string_view forwarded_server = {};  // see api::Client
+  std::string_view forwarded_server = {};      // see api::Client
+  std::span<const Ip> current_addresses = {};  // what the InternalIPs are or are about to be
 };
 // Ports, addresses, source ranges and endpoints multiply, so planning is metered: what does not fit
 // into `budget` (null: no limit) is left out. The unit is one element of a kernel map.

@@ -6,12 +6,14 @@
 #include <utility>
 
 #include "api/network/added_pod_ranges.h"
+#include "api/network/pod_encryption.h"
 #include "api/network/service_ranges.h"
 #include "api/pod/host_ports.h"
 #include "api/quarantine/quarantine.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/search.h"
 #include "base/sort.h"
 #include "json/tree.h"
 #include "proxy/plan.h"
@@ -139,6 +141,7 @@ void ServiceProxy::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
   if (&object.kind() == &api::kNode && object.name() == options_.node_name && learn_node())
     mark_all();
+  if (&object.kind() == &api::kNode && api::changes_wireguard_port(change)) mark_all();
   if (&object.kind() == &api::kService) {
     service_changes.add();
     mark({std::string(object.ns()), std::string(object.name())});
@@ -214,6 +217,7 @@ std::vector<port::ServiceChanges> ServiceProxy::plan_dirty() {
     shares_.release(name);
     incomplete_.erase(name);
     if (object) services = plan(name, *object);
+    if (object) leave_out_own_ports(*object, services);
     if (shares_.charged() < charged && !incomplete_.empty() && !replan_->armed())
       replan_->arm(clock_.now() + kRetryAfter);
     const auto planned = planned_.try_emplace(name).first;
@@ -259,7 +263,8 @@ std::vector<port::VirtualService> ServiceProxy::plan(const ServiceName& name,
     }
   }
   const uint64_t bytes = object.text().size() + slice_bytes;
-  const Place here{options_.node_name, zone_, addresses_, client_.forwarded_server()};
+  const Place here{options_.node_name, zone_, addresses_, client_.forwarded_server(),
+                   options_.node_ips};
   const RuleShares::Limits limits = shares_.limits(name, bytes);
   RuleBudget budget{limits.whole};
   std::vector<port::VirtualService> services = plan_service(node, slices, here, &budget);
@@ -277,6 +282,39 @@ std::vector<port::VirtualService> ServiceProxy::plan(const ServiceName& name,
   shares_.charge(name, bytes, budget.used);
   // The result is kept, so it gets no spare capacity.
   return {std::make_move_iterator(services.begin()), std::make_move_iterator(services.end())};
+}
+
+// Of this node or another one: the rules also translate what this node sends.
+bool ServiceProxy::is_node_address(const Ip& address) const {
+  bool is_found = address.is_any() || is_loopback(address) || address == options_.api_vip ||
+                  std::ranges::count(host_addresses_, address) > 0;
+  const std::string member = join({R"("address":")", address.text(), "\""});
+  api::for_each(client_.state(), api::kNode, {}, [&](const api::ObjectRef& node) {
+    is_found = is_found || contains(node->text(), member);
+  });
+  return is_found;
+}
+
+void ServiceProxy::leave_out_own_ports(const api::Object& object,
+                                       std::vector<port::VirtualService>& services) {
+  std::string taken;
+  std::erase_if(services, [&](const port::VirtualService& each) {
+    const bool is_tcp = each.at.transport == port::Transport::kTcp;
+    if (each.at.transport == port::Transport::kSctp ||
+        options_.service_cidr.around(each.at.address))
+      return false;
+    // At another node's address it may meet a server.
+    api::ListenerPorts listeners = options_.listeners;
+    listeners.is_server = listeners.is_server || &object.kind() != &api::kPod;
+    std::string reserved =
+        api::reserved_port(listeners, client_.state(), is_tcp ? "TCP" : "UDP", each.at.port);
+    if (reserved.empty() || !is_node_address(each.at.address)) return false;
+    taken = std::move(reserved);
+    return true;
+  });
+  if (!taken.empty() && options_.events != nullptr)
+    options_.events->warning(object, "PortReserved",
+                             join({"Node ", options_.node_name, " does not serve ", taken}));
 }
 
 void ServiceProxy::report_excess(const api::Object& service, std::string_view why) {
@@ -305,9 +343,8 @@ void ServiceProxy::apply(Family& family) {
   add(options_.own);  // the first of an address and port wins
   for (const auto& [name, services] : planned_)
     add(services);
-  sort(wanted, [](const port::VirtualService* a, const port::VirtualService* b) {
-    return a->at != b->at ? a->at < b->at : a->is_fallback < b->is_fallback;
-  });
+  sort(wanted,
+       [](const port::VirtualService* a, const port::VirtualService* b) { return a->at < b->at; });
   family.contested.clear();
   ruleset.services.reserve(wanted.size());
   for (const port::VirtualService* each : wanted) {

@@ -10,6 +10,7 @@
 
 #include "api/client.h"
 #include "api/event_recorder.h"
+#include "api/network/listeners.h"
 #include "port/clock.h"
 #include "port/packet_filter.h"
 #include "proxy/local_pods.h"
@@ -28,6 +29,9 @@ struct ProxyOptions {
   api::EventRecorder* events = nullptr;  // for Services that exceed their budget
   std::optional<Ip> gateway = {};        // the primary address of pod_link
   uint64_t rule_bytes_max = UINT64_MAX;  // memory for the rules of all Services
+  api::ListenerPorts listeners = {};
+  std::vector<Ip> node_ips = {};
+  std::optional<Ip> api_vip = {};
 };
 
 class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
@@ -71,6 +75,8 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   void mark(ServiceName service);
   void mark_pod(const api::Object& pod);
   std::vector<port::VirtualService> plan(const ServiceName& name, const api::Object& object);
+  bool is_node_address(const Ip& address) const;
+  void leave_out_own_ports(const api::Object& object, std::vector<port::VirtualService>& services);
   void report_excess(const api::Object& service, std::string_view why);
   void mark_all();
   void replan_incomplete();

@@ -85,6 +85,7 @@ void Scheduler::place(const Attempt& attempt, const std::string& node) {
                                  prepare_volumes(attempt, *board_.node(node)));
   // Counts at once: the next pod sees it. It is nobody's guest any more.
   dismiss(attempt.name, node);
+  note_successor(attempt.shape);
   board_.place(
       {attempt.name, node, &attempt.shape, rfc3339(clock_.wall()), false, attempt.what.version});
   help(kPodPlaced);

@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "api/device/claims.h"
+#include "api/network/attachments.h"
 #include "api/pod/claims.h"
 #include "api/pod/list_limits.h"
 #include "api/skim.h"
@@ -46,6 +47,7 @@ std::string shape_key(json::Node pod, std::string_view controller) {
     key += '\n';
   };
   add(pod["metadata"]["labels"]);
+  add(pod["metadata"]["annotations"][api::kNetworksAnnotation]);
   for (const char* list : {"containers", "initContainers"}) {
     for (const json::Node container : spec[list]) {
       add(container["resources"]);
@@ -204,11 +206,13 @@ Shape& Board::shape_of(json::Node pod, const Shape* former) {
                                       "the labels, ports and scheduling constraints of the large "
                                       "Pods exceed the limit of 512 KiB "
                                       "for a namespace, or of 1536 KiB for all");
-    if (json::write(labels).size() > kOrdinaryKeyBytes / 2) labels = {};
+    shape->has_unknown_labels = json::write(labels).size() > kOrdinaryKeyBytes / 2;
+    if (shape->has_unknown_labels) labels = {};
     const PodNeeds& needs = shape->needs;
     key = join({"\n", shape->ns, "\n", controller, "\n", std::to_string(needs.priority), "\n",
                 std::to_string(needs.requests.cpu), "\n", std::to_string(needs.requests.memory),
-                "\n", json::write(labels)});
+                "\n", json::write(labels), shape->has_unknown_labels ? "?" : "",
+                needs.far.empty() ? "" : pod["metadata"]["uid"].string()});
     for (const api::HostPort& port : needs.ports)
       key += join({"\n", port.address, " ", port.protocol, " ", std::to_string(port.port)});
     if (const auto known = shapes_.find(key); known != shapes_.end()) return *known->second;
@@ -218,6 +222,12 @@ Shape& Board::shape_of(json::Node pod, const Shape* former) {
   const json::Node root = shape->tree->make_object();
   root.set("labels", labels);
   shape->labels = root["labels"];
+  if (const json::Node networks = pod["metadata"]["annotations"][api::kNetworksAnnotation];
+      networks && shape->needs.problem.empty() && !pod["spec"]["hostNetwork"].boolean()) {
+    shape->networks = root;
+    root.object("metadata").set("namespace", std::string_view(shape->ns));
+    root["metadata"].object("annotations").set(api::kNetworksAnnotation, networks);
+  }
   shape->needs.node_name.clear();  // where it is, once it is placed
   for (const json::Node entry : pod["spec"]["resourceClaims"]) {
     if (!shape->needs.problem.empty()) break;

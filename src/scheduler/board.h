@@ -39,7 +39,10 @@ struct Shape {
   };
   std::string ns;
   std::unique_ptr<json::Tree> tree;
-  json::Node labels;  // inside tree
+  json::Node labels;                // inside tree
+  bool has_unknown_labels = false;  // They were too large to keep.
+  json::Node
+      networks;  // inside tree: a Pod with only the annotation that selects networks; or null
   PodNeeds needs;
   std::vector<std::string> resource_claims;  // an empty name: not yet made from its template
   std::string controller;                    // "ReplicaSet/web" or empty

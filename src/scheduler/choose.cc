@@ -81,10 +81,13 @@ class Chooser {
           join({"0/", std::to_string(nodes), " nodes are available: ", problem(), "."});
       choice_.helped_by = kVolumes | (survey_.devices() ? uint32_t{kDevices} : 0);
       choice_.worth_trying.clear();
-    } else if (fitting_.empty())
+    } else if (fitting_.empty()) {
       choice_.message = choice_.reasons.text();
-    else
+      if (survey_.addresses() != nullptr && !survey_.addresses()->description().empty())
+        choice_.message += " " + survey_.addresses()->description();
+    } else {
       choice_.node = fitting_.size() == 1 ? fitting_[0] : best();
+    }
     return std::move(choice_);
   }
 

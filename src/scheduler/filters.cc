@@ -40,6 +40,13 @@ void node_ports(const Survey& survey, const NodeOffer& node, Refused& refused) {
     refuse(refused, {"node(s) didn't have free ports for the requested pod ports"});
 }
 
+// No Pod is preempted for its address.
+void static_addresses(const Survey& survey, const NodeOffer& node, Refused& refused) {
+  if (survey.addresses() != nullptr &&
+      survey.addresses()->are_held_for(*survey.board().node(node.name)))
+    refuse(refused, {"node(s) are on a network where another Pod has the static address"}, true);
+}
+
 int64_t extended_of(const Amounts& amounts, std::string_view name) {
   const auto at =
       std::lower_bound(amounts.extended.begin(), amounts.extended.end(), name,
@@ -134,6 +141,8 @@ constexpr Filter kFilters[] = {
     {"TaintToleration", taint_toleration, kNodeAdded | kNodeTaints},
     {"NodeAffinity", node_affinity, kNodeAdded | kNodeLabels},
     {"NodePorts", node_ports, kNodeAdded | kPodGone},
+    {"StaticAddresses", static_addresses,
+     kNodeAdded | kNodeGone | kNodeTaints | kPodGone | kPodEnding | kOther},
     {"NodeResourcesFit", node_resources_fit, kNodeAdded | kNodeRoom | kPodGone},
     {"VolumeRestrictions", volume_restrictions, kPodGone | kVolumes},
     {"NodeVolumeLimits", node_volume_limits, kNodeAdded | kPodGone | kVolumes},

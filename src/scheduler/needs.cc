@@ -171,6 +171,9 @@ PodNeeds read_requests_only(json::Node pod, std::string problem) {
     if (needs.ports.size() == kPortsMax) break;
     if (port.address.size() <= kAddressBytesMax) needs.ports.push_back(std::move(port));
   }
+  const json::Node far = api::required_anti_affinity(spec);
+  needs.far =
+      api::is_large_anti_affinity(far) ? read_widest_terms(far, pod) : read_pod_terms(far, pod);
   return needs;
 }
 

@@ -84,7 +84,8 @@ struct PodNeeds {
   bool tolerates(const Taint& taint) const;
 };
 PodNeeds read_needs(json::Node pod);
-// Of a Pod that is too large to be scheduled: its priority, CPU, memory and first host ports.
+// Of a Pod that is too large to be scheduled: its priority, CPU, memory, first host ports, and at
+// least its anti-affinity.
 PodNeeds read_requests_only(json::Node pod, std::string problem);
 
 struct NodeOffer {

@@ -6,6 +6,7 @@
 
 #include "api/apply/unmanaged.h"
 #include "api/device/kinds.h"
+#include "api/network/attachments.h"
 #include "api/pod/allocated.h"
 #include "api/pod/pod_phase.h"
 #include "api/quarantine/quarantine.h"
@@ -161,6 +162,7 @@ void Scheduler::stop() {
   queue_.clear();
   stuck_.clear();
   nominees_.clear();
+  successors_.clear();
   nominated_.clear();
   bindings_.clear();
   evictions_.clear();
@@ -188,7 +190,7 @@ void Scheduler::on_change(const api::Change& change) {
     settle(name_of(*change.after));
   else if (kind == &api::kPod && !goes_on_in_place(change))
     see_pod(*change.after);
-  else if (kind == &api::kNamespace)
+  else if (kind == &api::kNamespace || api::is_attachment_kind(*kind))
     help(kOther);
   else if (kind == &api::kService)
     board_.forget_services();

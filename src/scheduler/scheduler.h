@@ -17,6 +17,7 @@
 #include "api/client.h"
 #include "api/event_recorder.h"
 #include "api/informer.h"
+#include "api/pod/relocation.h"
 #include "budget/rate_limit.h"
 #include "port/clock.h"
 #include "port/random.h"
@@ -25,7 +26,11 @@
 
 namespace coracle::scheduler {
 
-class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
+class Scheduler final : public api::Relocation,
+                        api::Informed,
+                        api::Caller,
+                        port::TurnEnd,
+                        port::Alarm {
  public:
   Scheduler(api::Client& client, port::Clock& clock, port::Random& random);
   ~Scheduler();
@@ -36,6 +41,7 @@ class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
   void add_profile(Profile profile);
   void start();  // on the leader only
   void stop();
+  Answer find_other_node(const api::Object& pod, const std::vector<std::string>& nodes) override;
 
  private:
   // What matters of a pod without a node, so that it is read once.
@@ -95,6 +101,11 @@ class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
   struct Nominee : Placed {
     bool seated = false;
   };
+  struct Successor {  // expected, of a Pod that has been given up
+    Placed guest;
+    HeldShape shape;
+    Mono until;
+  };
   const Profile* profile_of(json::Node pod) const;  // null: another scheduler's
   struct Attempt {                                  // one pod, one try
     const PodName& name;
@@ -141,6 +152,9 @@ class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
   void end_reserving(const Reserving& pod, Result<> outcome);
   bool on_claim_answer(uint64_t token, const Result<api::ObjectRef>& answer);
   void release_claims(const Attempt& attempt);
+
+  // --- relocation.cc
+  void note_successor(const Shape& placed);
 
   // --- attempt.cc: what is done
   void schedule(const Waiting& next);
@@ -194,6 +208,7 @@ class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
   std::map<PodName, Queue::iterator> queued_;
   std::map<PodName, Stuck> stuck_;
   std::map<PodName, Nominee> nominees_;
+  std::vector<Successor> successors_;
   std::map<int64_t, size_t> nominated_;  // how many of each priority
   std::map<uint64_t, Binding> bindings_;
   std::map<uint64_t, Eviction> evictions_;

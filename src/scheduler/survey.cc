@@ -19,6 +19,7 @@ Survey::Survey(const Board& board,
     if (spread.hard) count_spread(spread);
   }
   count_terms();
+  if (pod.networks && board.state() != nullptr) addresses_.emplace(board, pod);
   if (!pod.needs.claims.empty()) volumes_ = std::make_unique<PodVolumes>(board, pod);
   if (pod.resource_claims.empty() || devices_ != nullptr) return;
   own_devices_ = std::make_unique<PodDevices>(board, pod);
@@ -146,7 +147,8 @@ void Survey::count_terms() {
       }
     }
     for (size_t i = 0; i < needs.far.size(); ++i) {
-      if (is_selected(needs.far[i]))
+      if (shape->has_unknown_labels ? needs.far[i].covers_namespace(board_.state(), shape->ns)
+                                    : is_selected(needs.far[i]))
         far_[i].add(board_.areas_of(*shape, needs.far[i].topology_key));
     }
     for (const PodTerm& term : shape->needs.far) {

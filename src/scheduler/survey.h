@@ -3,12 +3,14 @@
 // topology spread and inter-pod (anti-)affinity, both ways (upstream's PreFilter and PreScore).
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
 
 #include "scheduler/board.h"
+#include "scheduler/held_addresses.h"
 #include "scheduler/pod_devices.h"
 #include "scheduler/profile.h"
 #include "scheduler/volumes.h"
@@ -47,6 +49,7 @@ class Survey {
   const Profile* profile() const { return profile_; }           // null: the default one
   const PodVolumes* volumes() const { return volumes_.get(); }  // null: it has none
   const PodDevices* devices() const { return devices_; }        // null: it has no claims
+  const HeldAddresses* addresses() const { return addresses_ ? &*addresses_ : nullptr; }
 
   enum class Spreading : uint8_t { kFine, kTooMany, kNoLabel };
   Spreading spreading(const NodeOffer& node) const;
@@ -101,6 +104,7 @@ class Survey {
   std::unique_ptr<PodVolumes> volumes_;
   std::unique_ptr<PodDevices> own_devices_;
   const PodDevices* devices_;
+  std::optional<HeldAddresses> addresses_;
   std::vector<HardSpread> hard_;
   std::vector<Census> near_;  // by term of needs().near
   std::vector<Census> far_;

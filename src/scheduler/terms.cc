@@ -56,10 +56,14 @@ bool namespace_matches(const api::State* state,
 
 }  // namespace
 
+bool PodTerm::covers_namespace(const api::State* state, std::string_view ns) const {
+  return std::ranges::find(namespaces, ns) != namespaces.end() ||
+         (by_namespace_labels && namespace_matches(state, ns, namespace_selector));
+}
+
 bool PodTerm::selects(const api::State* state, std::string_view ns, json::Node labels) const {
-  const bool named = std::ranges::find(namespaces, ns) != namespaces.end();
-  if (!named && !by_namespace_labels) return false;
-  return selector.matches(labels) && (named || namespace_matches(state, ns, namespace_selector));
+  return (by_namespace_labels || covers_namespace(state, ns)) && selector.matches(labels) &&
+         covers_namespace(state, ns);
 }
 
 std::vector<PodTerm> read_pod_terms(json::Node list, json::Node pod) {
@@ -68,6 +72,22 @@ std::vector<PodTerm> read_pod_terms(json::Node list, json::Node pod) {
     const bool weighted = bool{entry["podAffinityTerm"]};
     terms.push_back(
         read_pod_term(weighted ? entry["podAffinityTerm"] : entry, pod, entry["weight"].integer()));
+  }
+  return terms;
+}
+
+std::vector<PodTerm> read_widest_terms(json::Node list, json::Node pod) {
+  constexpr size_t kTopologyKeysMax = 16;
+  std::vector<PodTerm> terms;
+  for (const json::Node entry : list) {
+    const std::string_view key = entry["topologyKey"].string();
+    auto term = std::ranges::find(terms, key, &PodTerm::topology_key);
+    if (term == terms.end() && terms.size() == kTopologyKeysMax) continue;
+    if (term == terms.end()) term = terms.insert(term, PodTerm());
+    term->topology_key = key;
+    term->namespaces = {std::string(pod["metadata"]["namespace"].string())};
+    if (entry["namespaces"].size() > 0 || entry["namespaceSelector"])
+      term->by_namespace_labels = true;
   }
   return terms;
 }

@@ -23,10 +23,13 @@ struct PodTerm {
   std::string topology_key;
   int64_t weight = 0;  // preferred terms
 
+  bool covers_namespace(const api::State* state, std::string_view ns) const;
   bool selects(const api::State* state, std::string_view ns, json::Node labels) const;
 };
 // The terms of a list in podAffinity or podAntiAffinity; preferred ones carry their weight.
 std::vector<PodTerm> read_pod_terms(json::Node list, json::Node pod);
+// A few small terms that select every Pod that those of the list select, and more.
+std::vector<PodTerm> read_widest_terms(json::Node list, json::Node pod);
 
 struct Spread {
   int64_t max_skew = 1;

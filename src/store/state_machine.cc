@@ -305,7 +305,7 @@ void StateMachine::list(const api::Kind& kind, std::string_view ns, api::Visitor
       if (few.size() <= kFewMax) few.push_back(object);
       return visitor_.visit(object);
     }
-    void on_unreadable() override { visitor_.on_unreadable(); }
+    void on_unreadable(std::string_view key) override { visitor_.on_unreadable(key); }
     Recent::Objects few;
     api::Visitor& visitor_;
   };
@@ -331,7 +331,7 @@ bool StateMachine::visit_range(const api::Kind& kind,
     Result<Chunk> chunk = view_.chunk(after, end);
     if (!chunk) {
       LOG(kError, "store: list failed", kv("error", chunk.error().message));
-      visitor.on_unreadable();
+      visitor.on_unreadable({});
       return false;
     }
     last = chunk->last;
@@ -343,7 +343,7 @@ bool StateMachine::visit_range(const api::Kind& kind,
         if (!visitor.visit(*object)) return false;
       } else {
         whole = false;
-        visitor.on_unreadable();
+        visitor.on_unreadable(row.key);
         note_damaged(row.key);
         LOG(kError, "store: unreadable row omitted from a list",
             kv("error", object.error().message));
@@ -354,12 +354,12 @@ bool StateMachine::visit_range(const api::Kind& kind,
 }
 
 void StateMachine::list_owned_by(std::string_view uid, api::Visitor& visitor) const {
-  if (!unindexed_dependents_.empty()) visitor.on_unreadable();
+  if (!unindexed_dependents_.empty()) visitor.on_unreadable({});
   for (const std::string& key : owners_.keys_of(uid)) {
     slices_.count_read();
     const Result<std::optional<Stored>> stored = view_.find(key);
     if (!stored && stored.error().code == Code::kCorrupt) note_damaged(key);
-    if (!stored) visitor.on_unreadable();
+    if (!stored) visitor.on_unreadable(key);
     if (!stored || !*stored) continue;
     // One of its owners has this hash: where the text knows the uid, too, it need not be parsed.
     const bool owned = contains((*stored)->object->text(), uid);

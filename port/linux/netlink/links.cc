@@ -85,7 +85,6 @@ Result<> forward_ip4(const std::string& bridge) {
   // theirs.
   TRY(set_sysctl("ipv4/conf/all/send_redirects", "0"));
   TRY(set_sysctl(join({"ipv4/conf/", bridge, "/send_redirects"}), "0"));
-  TRY(set_sysctl("ipv4/ip_forward", "1"));
   return set_sysctl(join({"ipv4/conf/", bridge, "/forwarding"}), "1");
 }
 

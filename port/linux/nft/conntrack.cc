@@ -23,6 +23,7 @@ namespace {
 constexpr uint16_t kGet = (NFNL_SUBSYS_CTNETLINK << 8) | IPCTNL_MSG_CT_GET;
 constexpr uint16_t kUpdate = (NFNL_SUBSYS_CTNETLINK << 8) | IPCTNL_MSG_CT_NEW;
 constexpr uint16_t kDelete = (NFNL_SUBSYS_CTNETLINK << 8) | IPCTNL_MSG_CT_DELETE;
+constexpr uint16_t kStatusMask = 26;  // CTA_STATUS_MASK, which older headers lack
 constexpr size_t kFlowsMax = 65'536;  // per search; what is more ends by its own timeout
 
 struct Nested {
@@ -49,6 +50,7 @@ struct Nested {
 struct Flow {
   uint8_t protocol = 0;
   bool led = false;  // translated on its way
+  bool is_answered = true;
   Ip client;
   port::VirtualPort to;   // as the client sees it
   port::Backend answers;  // who the kernel expects to answer
@@ -73,6 +75,7 @@ Flow flow_of(const nlattr* original, const nlattr* reply, const nlattr* status) 
   Flow flow;
   if (number != nullptr) flow.protocol = mnl_attr_get_u8(number);
   flow.led = status == nullptr || (ntohl(mnl_attr_get_u32(status)) & IPS_NAT_MASK) != 0;
+  flow.is_answered = status == nullptr || (ntohl(mnl_attr_get_u32(status)) & IPS_SEEN_REPLY) != 0;
   flow.client = there_ip.ip(CTA_IP_V4_SRC, CTA_IP_V6_SRC);
   flow.to = {there_ip.ip(CTA_IP_V4_DST, CTA_IP_V6_DST), static_cast<port::Transport>(flow.protocol),
              there_proto.port(CTA_PROTO_DST_PORT)};
@@ -95,14 +98,19 @@ bool is_stale(const port::Ruleset& ruleset, const Flow& flow) {
         [&flow](const auto* list) { return std::ranges::binary_search(*list, flow.answers); });
   };
   const port::VirtualService* target = find(ruleset, flow.to);
-  if (flow.protocol != IPPROTO_UDP)
-    return target != nullptr && target->resets_connections && !leads_there(*target);
+  const port::VirtualPort node_port{family_of(ruleset.pod_cidr).any, flow.to.transport,
+                                    flow.to.port};
+  if (flow.protocol != IPPROTO_UDP) {
+    if (target != nullptr && target->resets_connections) return !leads_there(*target);
+    // The client's next SYN then chooses again. Without a backend it would be refused instead.
+    if (target == nullptr) target = find(ruleset, node_port);
+    return !flow.is_answered && flow.led && flow.answers.address != flow.to.address &&
+           target != nullptr && !target->for_inside().empty() && !leads_there(*target);
+  }
   if (target != nullptr) return !leads_there(*target);
   if (ruleset.is_cluster_address(flow.to.address)) return true;
   const Ip& end = flow.answers.address;
   if (flow.led && (end == flow.to.address || !ruleset.is_pod_address(end))) return false;
-  const port::VirtualPort node_port{family_of(ruleset.pod_cidr).any, flow.to.transport,
-                                    flow.to.port};
   // What is not led began before its port was: a device that never pauses would go on in vain for
   // ever. Flows past this node to the same port look alike, and do not miss their entries.
   const port::VirtualService* service = find(ruleset, node_port);
@@ -146,11 +154,16 @@ void put_liberal_flags(nlmsghdr* message) {
 Result<size_t> change_flows(const port::Ruleset& ruleset,
                             FlowFilter filter,
                             uint16_t type,
-                            void (*put_attributes)(nlmsghdr*)) {
+                            void (*put_attributes)(nlmsghdr*),
+                            Flows flows = Flows::kAll) {
   const uint8_t family = family_of(ruleset.service_cidr).number;
   Netlink netlink = TRY(Netlink::open(NETLINK_NETFILTER));
   Message list(kGet, NLM_F_DUMP);
   list.extra<nfgenmsg>().nfgen_family = family;
+  if (flows == Flows::kUnanswered) {  // Kernels before 5.15 ignore this, and list all.
+    mnl_attr_put_u32(list.get(), CTA_STATUS, 0);
+    mnl_attr_put_u32(list.get(), kStatusMask, htonl(IPS_SEEN_REPLY));
+  }
   Search search{ruleset, filter, {}};
   TRY(netlink.dump(list, take_flow, &search, "list conntrack entries"));
   for (const std::string& tuple : search.found) {
@@ -166,8 +179,8 @@ Result<size_t> change_flows(const port::Ruleset& ruleset,
 
 }  // namespace
 
-Result<size_t> flush_stale_flows(const port::Ruleset& ruleset) {
-  return change_flows(ruleset, is_stale, kDelete, nullptr);
+Result<size_t> flush_stale_flows(const port::Ruleset& ruleset, Flows flows) {
+  return change_flows(ruleset, is_stale, kDelete, nullptr, flows);
 }
 
 Result<size_t> relax_window_checks(const port::Ruleset& ruleset) {

@@ -6,12 +6,14 @@
 
 namespace coracle::port_linux {
 
+enum class Flows : uint8_t { kAll, kUnanswered };
+
 // Deletes the tracked UDP flows that a change of services left behind: those to a virtual port that
 // do not end at one of its backends, even if they began before it, and those that no service leads
 // any more. TCP flows to vanished backends end by themselves, unless their service
-// has resets_connections. Flows that lead to a backend are
+// has resets_connections or they were never answered. Flows that lead to a backend are
 // never touched. Returns how many it deleted.
-Result<size_t> flush_stale_flows(const port::Ruleset& ruleset);
+Result<size_t> flush_stale_flows(const port::Ruleset& ruleset, Flows flows = Flows::kAll);
 
 // The kernel tracks nothing while no table needs it, as after `nft flush ruleset`. If it then
 // resumes a connection at a retransmission, all acknowledgments count as invalid for good, and are

@@ -101,7 +101,9 @@ Result<> NftTable::apply(const port::Ruleset& ruleset) {
   }
   port::Ruleset rest = ruleset;
   rest.loopback_source.reset();
-  std::erase_if(rest.services, [](const auto& service) { return is_node_port(service.at); });
+  std::erase_if(rest.services, [](const auto& service) {
+    return is_node_port(service.at) || (is_loopback(service.at.address) && service.masquerade);
+  });
   for (port::VirtualService& service : rest.services)
     service.inside.clear();
   return apply_all(rest);
@@ -245,6 +247,9 @@ void NftTable::Leftovers::add(const port::VirtualService* before,
                               const port::VirtualService* after) {
   flows |= (after != nullptr ? after : before)->at.transport == port::Transport::kUdp;
   flows |= after != nullptr && after->resets_connections;
+  unanswered_flows |= before != nullptr && after != nullptr && !after->for_inside().empty() &&
+                      (before->for_inside().empty() ||
+                       !std::ranges::includes(after->for_inside(), before->for_inside()));
   clients |= before != nullptr && before->affinity_seconds > 0;
 }
 
@@ -369,8 +374,9 @@ void NftTable::flush(const port::Ruleset& ruleset, Leftovers leftovers) {
       LOG(kWarn, "port: cannot delete stale session affinity entries",
           kv("error", forgotten.error().message));
   }
-  if (!leftovers.flows) return;
-  const Result<size_t> flushed = flush_stale_flows(ruleset);
+  if (!leftovers.flows && !leftovers.unanswered_flows) return;
+  const Result<size_t> flushed =
+      flush_stale_flows(ruleset, leftovers.flows ? Flows::kAll : Flows::kUnanswered);
   if (!flushed)
     LOG(kWarn, "port: cannot delete stale conntrack entries", kv("error", flushed.error().message));
 }

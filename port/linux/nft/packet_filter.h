@@ -8,6 +8,7 @@
 #include <unordered_map>
 
 #include "port/linux/nft/encryption_filter.h"
+#include "port/linux/nft/forwarding.h"
 #include "port/linux/nft/nft_session.h"
 #include "port/linux/nft/policy_filter.h"
 #include "port/linux/nft/redirect.h"
@@ -31,8 +32,9 @@ class NftTable {
   Result<> rebuild(const port::Ruleset& ruleset, Old old);
   // What connections that were made before a change may still follow.
   struct Leftovers {
-    bool flows = false;    // tracked UDP flows
-    bool clients = false;  // remembered for affinity
+    bool flows = false;  // tracked UDP flows
+    bool clients = false;
+    bool unanswered_flows = false;  // remembered for affinity
     void add(const port::VirtualService* before, const port::VirtualService* after);
   };
   Result<> change(const port::Ruleset& ruleset, const Shape& needed, Leftovers& leftovers);
@@ -71,6 +73,7 @@ class NftPacketFilter : public port::PacketFilter {
   port::EncryptionFilter& encryption_filter() { return encryption_filter_; }
   port::Redirect& redirect() { return redirect_; }
   NftReplicationFilter& replication_filter() { return replication_filter_; }
+  port::Forwarding& forwarding() { return forwarding_; }
   NftSession& session() { return session_; }
 
  private:
@@ -82,6 +85,7 @@ class NftPacketFilter : public port::PacketFilter {
   NftReplicationFilter replication_filter_{session_};
   NftEncryptionFilter encryption_filter_{session_};
   NftRedirect redirect_{session_};
+  NftForwarding forwarding_{session_};
 };
 
 }  // namespace coracle::port_linux

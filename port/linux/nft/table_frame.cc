@@ -322,7 +322,8 @@ bool Shape::has_chains_for(const Shape& needed) const {
 Shape shape_of(std::span<const port::VirtualService> services) {
   Shape shape;
   for (const port::VirtualService& service : services) {
-    shape.node_ports |= is_node_port(service.at) || !service.inside.empty();
+    shape.node_ports |= is_node_port(service.at) || !service.inside.empty() ||
+                        (is_loopback(service.at.address) && service.masquerade);
     shape.inside |= !service.inside.empty();
     if (service.sources) shape.sources[service.at] = *service.sources;
     if (service.for_inside().empty()) continue;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <tuple>
 
 #include "api/apply/field_type.h"
@@ -42,7 +43,9 @@ FieldSet without_unowned(Arena& arena, const FieldSet& metadata) {
 // Collects what a value sets: structured-merge-diff's ToFieldSet.
 class Collector {
  public:
-  explicit Collector(Arena& arena) : arena_(arena) {}
+  explicit Collector(Arena& arena, RepeatedKeys repeated = RepeatedKeys::kRefuse)
+      : arena_(arena),
+        repeated_(repeated) {}
 
   FieldSet object(const FieldType& type, json::Node object) {
     FieldSteps steps(arena_, object.size());
@@ -97,12 +100,13 @@ class Collector {
       steps.add(arena_.copy(element), below);
     }
     const FieldSet set = steps.set(!value.first());
-    if (problem_.empty() && !steps.repeated().empty())
+    if (problem_.empty() && repeated_ == RepeatedKeys::kRefuse && !steps.repeated().empty())
       problem_ = join({": duplicate entries for key ", path_step(steps.repeated())});
     return set;
   }
 
   Arena& arena_;
+  const RepeatedKeys repeated_;
   std::string problem_;
 };
 
@@ -231,7 +235,13 @@ class Merger {
   void items(const FieldType& type, json::Node live, json::Node applied) {
     const FieldType item = type.item();
     Children lives(arena_, type, live);
+    Children applieds(arena_, type, applied);
     std::string element;
+    for (const json::Node child : applied) {
+      // Items with equal keys cannot be matched, so their list is taken whole.
+      if (type.element_of(child, element) && !(applieds.find(element) == child))
+        return live.replace_with(applied);
+    }
     std::vector<json::Node> shared;  // items that both have, in the applied order
     std::vector<json::Node> merged;  // all applied items
     size_t lives_left = live.size();
@@ -245,7 +255,6 @@ class Merger {
     }
     // structured-merge-diff typed/merge.go: applied items take the applied order, and the others
     // stay behind the shared item that they followed.
-    Children applieds(arena_, type, applied);
     std::vector<json::Node> ordered;
     size_t next = 0;
     auto awaited = shared.begin();
@@ -332,6 +341,7 @@ void prune_given_up(Arena& arena,
                     const FieldSet& keep) {
   if (keep.has(last)) return;
   Children children(arena, type, value);
+  std::set<std::string_view> removed_items;
   for (const FieldStep& step : last.steps()) {
     const json::Node child = children.at(step.element);
     if (!child) continue;
@@ -341,6 +351,7 @@ void prune_given_up(Arena& arena,
         type.field == nullptr && type.message != nullptr && step.element == "f:metadata";
     const bool held = is_metadata || (kept != nullptr && (kept->member || named));
     if (!held && (step.below.member || named)) {
+      if (value.is_array()) removed_items.insert(step.element);
       value.remove_child(child);
       continue;
     }
@@ -349,6 +360,11 @@ void prune_given_up(Arena& arena,
     const Field* field = type_of(type, step.element).field;
     const bool omitted_if_empty = named && field != nullptr && field->shape != Shape::kOne;
     if (omitted_if_empty && !child.first()) value.remove_child(child);
+  }
+  if (removed_items.empty()) return;
+  std::string element;
+  for (const json::Node item : value) {  // Further items may have the key of a removed one.
+    if (type.element_of(item, element) && removed_items.contains(element)) value.remove_child(item);
   }
 }
 
@@ -371,8 +387,11 @@ FieldSet fields_of(Arena& arena, const FieldType& type, json::Node object) {
   return Collector(arena).object(type, object);
 }
 
-Result<FieldSet> fields_applied(Arena& arena, const FieldType& type, json::Node applied) {
-  Collector collector(arena);
+Result<FieldSet> fields_applied(Arena& arena,
+                                const FieldType& type,
+                                json::Node applied,
+                                RepeatedKeys repeated) {
+  Collector collector(arena, repeated);
   const FieldSet set = collector.object(type, applied);
   if (!collector.problem().empty()) return fail(Code::kInvalid, collector.problem());
   return set;

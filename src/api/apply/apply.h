@@ -14,11 +14,17 @@
 
 namespace coracle::api {
 
+// Server-side apply refuses list items with equal keys, which `kubectl apply` takes.
+enum class RepeatedKeys : uint8_t { kRefuse, kAllow };
+
 // The fields that `object` sets, without those that nobody owns (names, uid, versions ...).
 FieldSet fields_of(Arena& arena, const FieldType& type, json::Node object);
 // Likewise of an applied configuration. Its own problems, such as list items without their keys or
 // with those of others, are told as text.
-Result<FieldSet> fields_applied(Arena& arena, const FieldType& type, json::Node applied);
+Result<FieldSet> fields_applied(Arena& arena,
+                                const FieldType& type,
+                                json::Node applied,
+                                RepeatedKeys repeated = RepeatedKeys::kRefuse);
 // The paths, also of containers, that `old` does not have or has with another value.
 FieldSet fields_changed(Arena& arena, const FieldType& type, json::Node object, json::Node old);
 // The paths that `old` has and `object` does not.

@@ -2,6 +2,8 @@
 #include "api/manifest/manifest_file.h"
 
 #include <algorithm>
+#include <span>
+#include <utility>
 
 #include "base/bytes.h"
 #include "json/tree.h"
@@ -158,9 +160,12 @@ Result<> add_document(const Document& document, std::vector<ManifestObject>& obj
     const Result<json::Node> parsed = tree.parse_yaml(document.text, &notes);
     if (!parsed) return with_file_line(parsed.error(), document);
   }
-  if (!notes.duplicates.empty())
-    return error_at(document.content_line, join({"duplicate field \"", notes.duplicates.front(),
-                                                 "\"; objects are separated by a line \"---\""}));
+  // As with kubectl the last of two keys counts, unless that would lose a whole object.
+  for (const std::string& field : notes.duplicates) {
+    if (field == "kind" || field == "metadata")
+      return error_at(document.content_line, join({"duplicate field \"", field,
+                                                   "\"; objects are separated by a line \"---\""}));
+  }
   if (tree.root().is_null()) return {};
   return add_object(tree.root(), document.content_line, objects);
 }
@@ -185,6 +190,7 @@ Result<std::vector<ManifestObject>> parse_manifest(std::string_view bytes) {
   if (trim(text).empty() || trim(text) == kUtf8Mark) return error_at(1, "the file is empty");
   std::vector<ManifestObject> objects;
   Document document;
+  std::vector<std::pair<size_t, std::string_view>> default_namespaces;  // from that object on
   size_t number = 0;
   for (size_t at = 0; at < text.size();) {
     const size_t end = std::min(text.find('\n', at), text.size());
@@ -193,6 +199,10 @@ Result<std::vector<ManifestObject>> parse_manifest(std::string_view bytes) {
     TRY(check_characters(line, ++number));
     // Files that were concatenated have a byte order mark each.
     if (document.content_line == 0 && line.starts_with(kUtf8Mark)) line.remove_prefix(3);
+    if (line.starts_with(kNamespaceComment)) {
+      TRY(add_document(std::exchange(document, {number, 0, {}}), objects));
+      default_namespaces.emplace_back(objects.size(), trim(line.substr(kNamespaceComment.size())));
+    }
     if (document.content_line == 0 && line.starts_with("%YAML")) line = {};
     if (is_marker(line, "---") || is_marker(line, "...")) {
       TRY(add_document(document, objects));
@@ -207,6 +217,11 @@ Result<std::vector<ManifestObject>> parse_manifest(std::string_view bytes) {
     if (end < text.size()) document.text += '\n';
   }
   TRY(add_document(document, objects));
+  for (size_t i = default_namespaces.size(); i-- > 0;) {
+    for (ManifestObject& object : std::span(objects).subspan(default_namespaces[i].first)) {
+      if (object.ns.empty()) object.ns = default_namespaces[i].second;
+    }
+  }
   return objects;
 }
 

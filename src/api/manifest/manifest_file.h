@@ -13,6 +13,9 @@
 
 namespace coracle::api {
 
+// A line that begins so names the namespace of the following objects that have none.
+inline constexpr std::string_view kNamespaceComment = "# coracle.io/namespace:";
+
 struct ManifestObject {
   size_t line = 0;  // where its document begins
   std::string api_version;
@@ -36,5 +39,8 @@ Result<ManifestListing> list_manifests(port::Disk& disk, const std::string& dire
 // error, because that is what a power cut leaves. Errors begin with "line N: ".
 Result<std::vector<ManifestObject>> parse_manifest(std::string_view bytes);
 Result<std::vector<ManifestObject>> read_manifest(port::Disk& disk, const std::string& path);
+
+// On each object that the manifests folder has applied.
+inline constexpr std::string_view kManifestAnnotation = "coracle.io/manifest";
 
 }  // namespace coracle::api

@@ -6,6 +6,7 @@
 #include "api/network/pod_encryption.h"
 #include "api/object.h"
 #include "api/pod/failover.h"
+#include "api/pod/shared_images.h"
 #include "base/bytes.h"
 #include "pki/digest.h"
 
@@ -55,10 +56,13 @@ std::string node_view(std::string_view text) {
   metadata.set("uid", from["metadata"]["uid"]);
   if (is_behind_nat(from))
     metadata.object("annotations").set(kSeenAddress, from["metadata"]["annotations"][kSeenAddress]);
-  for (const std::string_view key : {kEncryptionAnnotation, kWireGuardAnnotation}) {
+  for (const std::string_view key :
+       {kEncryptionAnnotation, kWireGuardAnnotation, kSharedImagesAnnotation}) {
     if (const json::Node value = from["metadata"]["annotations"][key])
       metadata.object("annotations").set(key, value);
   }
+  if (const json::Node label = from["metadata"]["labels"][kServerNodeLabel])
+    metadata.object("labels").set(kServerNodeLabel, label);
   view.object("spec").set("podCIDR", from["spec"]["podCIDR"]);
   const json::Node parts = from["spec"]["podCIDRs"];
   if (parts.size() > 1) view.object("spec").set("podCIDRs", parts);

@@ -64,9 +64,17 @@ Result<EncryptionRole> wanted_encryption_role(const State& state, json::Node nod
   return relays ? EncryptionRole::kRelay : EncryptionRole::kPeer;
 }
 
+bool is_encrypting(const Object& node) {
+  const std::string_view role =
+      skim(node.text(), {"metadata", "annotations", kEncryptionAnnotation});
+  return role == annotation_value(EncryptionRole::kPeer) ||
+         role == annotation_value(EncryptionRole::kRelay);
+}
+
 std::string WireGuardRecord::text() const {
   return join({base64({public_key.data(), public_key.size()}), " ", std::to_string(port), " ",
-               std::to_string(instance), is_metered ? " metered" : ""});
+               std::to_string(instance), is_metered ? " metered" : "",
+               carries_replicas ? " replicas" : ""});
 }
 
 std::optional<WireGuardRecord> parse_wireguard_record(std::string_view text) {
@@ -79,7 +87,8 @@ std::optional<WireGuardRecord> parse_wireguard_record(std::string_view text) {
   WireGuardRecord record{{},
                          static_cast<uint16_t>(port),
                          static_cast<uint32_t>(instance),
-                         has_word(text, ' ', "metered")};
+                         has_word(text, ' ', "metered"),
+                         has_word(text, ' ', "replicas")};
   if (key.size() != record.public_key.size() || port == 0 || port > UINT16_MAX ||
       instance > UINT32_MAX)
     return {};
@@ -95,6 +104,15 @@ std::optional<WireGuardRecord> wireguard_record(const Object& node) {
 bool changes_encryption(const Change& change) {
   const ObjectRef after = change.type == ChangeType::kDeleted ? ObjectRef() : change.after;
   return encryption_summary(change.before) != encryption_summary(after);
+}
+
+bool changes_wireguard_port(const Change& change) {
+  const auto port_of = [](const ObjectRef& node) {
+    return node && is_encrypting(*node) ? wireguard_record(*node).value_or(WireGuardRecord()).port
+                                        : 0;
+  };
+  return port_of(change.before) !=
+         (change.type == ChangeType::kDeleted ? 0 : port_of(change.after));
 }
 
 }  // namespace coracle::api

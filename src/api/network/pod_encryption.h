@@ -27,6 +27,7 @@ inline constexpr std::string_view kEncryptionAnnotation = "coracle.io/pod-encryp
 enum class EncryptionRole : uint8_t { kNone, kPeer, kRelay, kRevoked };
 
 EncryptionRole encryption_role(json::Node node);
+bool is_encrypting(const Object& node);                  // as a peer or a relay
 std::string_view annotation_value(EncryptionRole role);  // empty for kNone
 // For the body of a Node that is created again. It has lost its labels, and must go on encrypting.
 void request_encryption(json::Node node);
@@ -41,8 +42,9 @@ struct WireGuardRecord {
   uint16_t port = 0;
   uint32_t instance = 0;  // changes when the node has lost its sessions, as at a reboot
   bool is_metered = false;
+  bool carries_replicas = false;  // Release 0.2.0 replicates claims only outside the tunnel.
 
-  std::string text() const;  // "KEY PORT INSTANCE[ metered]"
+  std::string text() const;  // "KEY PORT INSTANCE[ metered][ replicas]"
   friend bool operator==(const WireGuardRecord&, const WireGuardRecord&) = default;
 };
 
@@ -51,5 +53,7 @@ std::optional<WireGuardRecord> parse_wireguard_record(std::string_view text);
 std::optional<WireGuardRecord> wireguard_record(const Object& node);
 // Whether a modified Node has another role, key or port, which its peers need after a reboot.
 bool changes_encryption(const Change& change);
+
+bool changes_wireguard_port(const Change& change);  // that a Node uses, if any
 
 }  // namespace coracle::api

@@ -19,6 +19,15 @@ inline constexpr Duration kFastHeartbeatGrace = seconds(12);
 // The message of a Node's condition Ready, as the kubelet words it. Its reason is not specific.
 inline constexpr std::string_view kShuttingDown = "node is shutting down";
 
+// Of a Node whose daemon has exited and left such Pods running. The value is its boot ID.
+inline constexpr std::string_view kDaemonStoppedAnnotation = "coracle.io/daemon-stopped";
+
+inline bool has_stopped_daemon(const Object& node) {
+  const std::string_view boot =
+      skim(node.text(), {"metadata", "annotations", kDaemonStoppedAnnotation});
+  return !boot.empty() && boot == skim(node.text(), {"status", "nodeInfo", "bootID"});
+}
+
 inline bool wants_fast_failover(const Object& pod) {
   return skim(pod.text(), {"metadata", "labels", kFailoverLabel}) == "fast";
 }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/guards.h"
 #include "api/pod/image_name.h"
 #include "base/bytes.h"
 #include "base/ip.h"
@@ -114,9 +115,10 @@ Result<> ImagePolicy::add_entry(json::Node data, json::Node entry) {
 }
 
 Result<ImagePolicy> ImagePolicy::of(const State& state) {
-  if (state.lacks(kConfigMap, kImagePolicyNamespace, kImagePolicyName)) return ImagePolicy();
-  const ObjectRef object = state.get(kConfigMap, kImagePolicyNamespace, kImagePolicyName);
-  if (!object) return fail(Code::kCorrupt, "the image policy cannot be read");
+  const ObjectRef object =
+      TRY(find_guard(state, kConfigMap, kImagePolicyNamespace, kImagePolicyName)
+              .with("the image policy cannot be read"));
+  if (!object) return ImagePolicy();
   json::Tree tree;
   return parse(object->parse(tree)).with("invalid image policy");
 }

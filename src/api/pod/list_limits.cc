@@ -55,10 +55,24 @@ std::optional<ListExcess> find_list_excess(json::Node pod_spec) {
 
 Result<> check_list_limits(json::Node pod) {
   const std::optional<ListExcess> excess = find_list_excess(pod["spec"]);
-  if (!excess) return {};
+  const bool is_unenforceable = !pod["spec"]["nodeName"].string().empty() &&
+                                is_large_anti_affinity(required_anti_affinity(pod["spec"]));
+  if (!excess && !is_unenforceable) return {};
   Errors errors;
-  errors.forbidden(excess->path, excess->message());
+  if (excess)
+    errors.forbidden(excess->path, excess->message());
+  else
+    errors.forbidden("spec.affinity.podAntiAffinity",
+                     "required terms above 8 KiB cannot be enforced for a Pod with spec.nodeName");
   return errors.to_error("Pod", pod["metadata"]["name"].string());
+}
+
+json::Node required_anti_affinity(json::Node pod_spec) {
+  return pod_spec["affinity"]["podAntiAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"];
+}
+
+bool is_large_anti_affinity(json::Node terms) {
+  return terms && json::write(terms).size() > size_t{8} * 1024;
 }
 
 }  // namespace coracle::api

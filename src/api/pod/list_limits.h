@@ -27,4 +27,9 @@ struct ListExcess {
 std::optional<ListExcess> find_list_excess(json::Node pod_spec);
 Result<> check_list_limits(json::Node pod);  // 422
 
+// The scheduler keeps larger terms exactly only while it has the memory. A Pod that bypasses the
+// scheduler with them is refused.
+json::Node required_anti_affinity(json::Node pod_spec);
+bool is_large_anti_affinity(json::Node terms);
+
 }  // namespace coracle::api

@@ -5,9 +5,13 @@
 
 #include "api/cron.h"
 #include "api/kinds/cells.h"
+#include "api/manifest/manifest_file.h"
+#include "api/network/listeners.h"
+#include "api/pod/host_ports.h"
 #include "api/pod/image_policy.h"
 #include "api/pod/list_limits.h"
 #include "api/update/update_plan.h"
+#include "apiserver/admission/admission_policies.h"
 #include "apiserver/admission/certificate_requests.h"
 #include "apiserver/admission/limit_ranger.h"
 #include "apiserver/admission/network_warnings.h"
@@ -20,8 +24,10 @@
 #include "apiserver/admission/rbac_admission.h"
 #include "apiserver/admission/record_protection.h"
 #include "apiserver/admission/update_annotations.h"
+#include "apiserver/admission/webhooks.h"
 #include "apiserver/extension/custom_resources.h"
 #include "apiserver/resources/network_claims.h"
+#include "apiserver/server.h"
 #include "base/bytes.h"
 #include "port/disk.h"
 
@@ -96,6 +102,21 @@ Result<> refuse_ephemeral(Parts&, Request& request) {
   api::Errors errors;
   errors.forbidden("spec.ephemeralContainers", "cannot be set on create");
   return errors.to_error("Pod", request.name);
+}
+
+// The ports of servers are free on an agent, so each node's proxy guards those. A Pod in the host's
+// network takes no port from a listener.
+Result<> refuse_reserved_host_ports(Parts& parts, Request& request) {
+  const json::Node spec = request.object["spec"];
+  if (spec["hostNetwork"].boolean()) return {};
+  api::ListenerPorts listeners = parts.options.listeners;
+  listeners.is_server = false;
+  for (const api::HostPort& port : api::host_ports(spec)) {
+    const std::string reserved =
+        api::reserved_port(listeners, parts.store, port.protocol, port.port);
+    if (!reserved.empty()) return forbidden(request, "a hostPort cannot be " + reserved);
+  }
+  return {};
 }
 
 // apis/batch/validation validateTimeZone. UTC needs no file.
@@ -207,6 +228,7 @@ constexpr AdmissionRule kWholeRules[] = {
     {"PodNetworks", &api::kNode, true, true, claim_pod_networks},
     {"PodNetworks", &api::kServiceCIDR, true, true, admit_pod_ranges},
     {"PoolAddresses", &api::kService, true, true, claim_pool_addresses},
+    {"HostPorts", &api::kPod, true, false, refuse_reserved_host_ports},
     {"NetworkWarnings", nullptr, true, true, warn_of_network_settings},
     {"ResourceQuota", nullptr, true, true, admit_quota},
 };
@@ -248,6 +270,22 @@ Error forbidden(const Request& request, std::string_view why) {
 
 Result<> admit(Parts& parts, Request& request) {
   return run(kRules, parts, request);
+}
+
+// Nodes and controllers go on, so that what runs keeps running. They only start no new Pods.
+Result<> require_usable_guards(Parts& parts, const Request& request) {
+  if (request.target == Target::kReview || request.group == "admissionregistration.k8s.io")
+    return {};
+  Result<> usable = parts.policies.check_usable();
+  if (usable) usable = parts.webhooks.check_usable();
+  if (usable) return {};
+  const bool is_whole = request.object && request.subresource == api::Subresource::kNone;
+  const bool is_from_user = !request.http.path.empty() && request.user.node().empty();
+  const bool is_new_pod = is_whole && request.kind == &api::kPod && request.creating();
+  const bool is_manifest =
+      is_whole && request.object["metadata"]["annotations"][api::kManifestAnnotation];
+  if (!is_from_user && !is_new_pod && !is_manifest) return {};
+  return forbidden(request, usable.error().message);
 }
 
 Result<> admit_whole(Parts& parts, Request& request) {

@@ -7,6 +7,7 @@
 #include "api/apply/apply.h"
 #include "api/crd/custom_kinds.h"
 #include "api/crd/rules.h"
+#include "api/guards.h"
 #include "api/kinds/admissionregistration/admission_policy.h"
 #include "api/kinds/checks.h"
 #include "api/quarantine/quarantine.h"
@@ -21,6 +22,7 @@
 #include "apiserver/request_memory.h"
 #include "base/bytes.h"
 #include "base/error_reason.h"
+#include "base/search.h"
 #include "budget/budget.h"
 #include "json/merge.h"
 #include "json/writer.h"
@@ -85,6 +87,12 @@ std::string name_of(json::Node object) {
   return join({metadata["namespace"].string(), "/", metadata["name"].string()});
 }
 
+// False if the binding only warns or audits.
+bool may_deny(const api::Object& binding) {
+  const std::string_view actions = api::skim_value(binding.text(), {"spec", "validationActions"});
+  return actions.empty() || contains(actions, "\"Deny\"");
+}
+
 }  // namespace
 
 struct AdmissionPolicies::Policy {
@@ -140,12 +148,14 @@ class AdmissionPolicies::Judgement {
     if (changes_ && is_converted(*request_.kind, *inquiry_.as)) inquiry_.as = request_.kind;
     const json::Node ref = bound_["paramRef"];
     if (!spec_["paramKind"] || !ref) return evaluate({});
-    const std::vector<api::ObjectRef> params = find_params(ref);
-    for (const api::ObjectRef& each : params) {
+    const Result<std::vector<api::ObjectRef>> params = find_params(ref);
+    if (!params)
+      return changes_ ? deny(params.error().message, {}) : refuse(params.error().message, {});
+    for (const api::ObjectRef& each : *params) {
       json::Tree tree;
       evaluate(each->parse(tree));
     }
-    if (!params.empty() || ref["parameterNotFoundAction"].string() == "Allow" || !strict()) return;
+    if (!params->empty() || ref["parameterNotFoundAction"].string() == "Allow" || !strict()) return;
     deny(
         "failed to configure binding: no params found for policy binding with `Deny` "
         "parameterNotFoundAction",
@@ -169,7 +179,7 @@ class AdmissionPolicies::Judgement {
     return false;
   }
 
-  std::vector<api::ObjectRef> find_params(json::Node ref) const {
+  Result<std::vector<api::ObjectRef>> find_params(json::Node ref) const {
     std::vector<api::ObjectRef> found;
     const json::Node wanted = spec_["paramKind"];
     const api::Kind* const kind =
@@ -179,15 +189,16 @@ class AdmissionPolicies::Judgement {
     if (ns.empty()) ns = request_.ns;
     if (!kind->namespaced) ns = {};
     if (const std::string_view name = ref["name"].string(); !name.empty()) {
-      if (api::ObjectRef one = parts_.store.get(*kind, ns, name); one)
+      if (api::ObjectRef one = TRY(api::find_guard(parts_.store, *kind, ns, name)); one)
         found.push_back(std::move(one));
       return found;
     }
     const api::LabelSelector selector = api::LabelSelector::from_object(ref["selector"]);
-    api::for_each(parts_.store, *kind, ns, [&](const api::ObjectRef& object) {
+    const auto select = [&](const api::ObjectRef& object) {
       json::Tree tree;
       if (selector.matches(object->parse(tree)["metadata"]["labels"])) found.push_back(object);
-    });
+    };
+    TRY(api::for_each_guard(parts_.store, *kind, ns, select));
     return found;
   }
 
@@ -379,39 +390,53 @@ AdmissionPolicies::~AdmissionPolicies() {
 }
 
 void AdmissionPolicies::start() {
-  validating_ = read(api::kValidatingAdmissionPolicy, api::kValidatingAdmissionPolicyBinding);
-  mutating_ = read(api::kMutatingAdmissionPolicy, api::kMutatingAdmissionPolicyBinding);
+  read_all();
   store_.subscribe(*this);
   started_ = true;
 }
 
 void AdmissionPolicies::on_change(const api::Change& change) {
   const api::Kind* kind = &change.after->kind();
-  if (kind == &api::kValidatingAdmissionPolicy || kind == &api::kValidatingAdmissionPolicyBinding) {
-    validating_.clear();  // so that they are not in memory twice
-    validating_ = read(api::kValidatingAdmissionPolicy, api::kValidatingAdmissionPolicyBinding);
-  }
-  if (kind == &api::kMutatingAdmissionPolicy || kind == &api::kMutatingAdmissionPolicyBinding) {
-    mutating_.clear();
-    mutating_ = read(api::kMutatingAdmissionPolicy, api::kMutatingAdmissionPolicyBinding);
-  }
+  if (kind == &api::kValidatingAdmissionPolicy || kind == &api::kValidatingAdmissionPolicyBinding ||
+      kind == &api::kMutatingAdmissionPolicy || kind == &api::kMutatingAdmissionPolicyBinding)
+    read_all();
+}
+
+// Another server may have repaired the object meanwhile.
+Result<> AdmissionPolicies::check_usable() {
+  if (!usable_) read_all();
+  return usable_;
+}
+
+void AdmissionPolicies::read_all() {
+  usable_ = {};
+  validating_.clear();  // so that they are not in memory twice
+  mutating_.clear();
+  validating_ = read(api::kValidatingAdmissionPolicy, api::kValidatingAdmissionPolicyBinding);
+  mutating_ = read(api::kMutatingAdmissionPolicy, api::kMutatingAdmissionPolicyBinding);
 }
 
 AdmissionPolicies::Policies AdmissionPolicies::read(const api::Kind& policies,
-                                                    const api::Kind& bindings) const {
+                                                    const api::Kind& bindings) {
   Policies found;
   std::map<std::string, std::shared_ptr<Policy::Parsed>> by_name;
-  api::for_each(store_, bindings, {}, [&](const api::ObjectRef& binding) {
+  const auto take = [&](const api::ObjectRef& binding) -> Result<> {
     const std::string_view name = api::skim(binding->text(), {"spec", "policyName"});
-    const api::ObjectRef policy = store_.get(policies, {}, name);
-    if (!policy) return;
+    const api::ObjectRef policy = TRY(api::find_guard(store_, policies, {}, name));
+    if (!policy) return {};
     const api::ObjectWork work("apiserver", *policy);
-    if (work.is_quarantined()) return;
+    if (work.is_quarantined()) return api::quarantined_guard(*policy);
     std::shared_ptr<Policy::Parsed>& parsed = by_name[std::string(name)];
     const bool is_first = !parsed;
     if (is_first) parsed = std::make_shared<Policy::Parsed>(policy);
     found.emplace_back(std::make_unique<Policy>(parsed, binding))->is_first_binding = is_first;
+    return {};
+  };
+  Result<> listed = api::for_each_guard(store_, bindings, {}, [&](const api::ObjectRef& binding) {
+    Result<> taken = take(binding);
+    if (!taken && may_deny(*binding)) usable_ = std::move(taken);
   });
+  if (!listed) usable_ = std::move(listed);
   return found;
 }
 

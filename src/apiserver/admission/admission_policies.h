@@ -25,6 +25,8 @@ class AdmissionPolicies final : api::Feed {
   void start();
   bool any_mutates() const { return !mutating_.empty(); }
   bool any_validates() const { return !validating_.empty(); }
+  // An error names a policy or binding that is damaged or quarantined.
+  Result<> check_usable();
   // Of a write the object is whole and valid; of a deletion what is stored is loaded.
   Result<> judge(Parts& parts, Request& request) const;
   // The same for those that know a custom resource in a version that a webhook has to make.
@@ -45,11 +47,13 @@ class AdmissionPolicies final : api::Feed {
   Result<> apply(Parts& parts, Request& request, const Terms& terms) const;
   std::vector<const api::Kind*> versions_to_make(const Request& request) const;
   void on_change(const api::Change& change) override;
-  Policies read(const api::Kind& policies, const api::Kind& bindings) const;
+  void read_all();
+  Policies read(const api::Kind& policies, const api::Kind& bindings);
 
   store::Store& store_;
   Policies validating_;
   Policies mutating_;
+  Result<> usable_;
   bool started_ = false;
 };
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/guards.h"
 #include "api/pod/claims.h"
 #include "api/quantity.h"
 #include "api/quota.h"
@@ -13,6 +14,12 @@ namespace coracle::apiserver {
 namespace {
 
 using Problems = std::vector<std::string>;
+
+Result<> require_readable_ranges(Parts& parts, const Request& request) {
+  const Result<> read =
+      api::for_each_guard(parts.store, api::kLimitRange, request.ns, [](const api::ObjectRef&) {});
+  return read ? Result<>() : forbidden(request, read.error().message);
+}
 
 template <class F>
 void each_limit(Parts& parts, const Request& request, std::string_view type, F&& f) {
@@ -144,6 +151,7 @@ Result<> admit_limits(Parts& parts, Request& request) {
   const json::Node spec = request.object["spec"];
   const bool resizes = request.subresource == api::Subresource::kResize;
   if (!(request.creating() || resizes) || !spec.is_object()) return {};
+  TRY(require_readable_ranges(parts, request));
   Problems problems;
   const auto each_container = [&](auto visit) {
     each_limit(parts, request, "Container", [&](json::Node limit) {
@@ -183,6 +191,8 @@ Result<> admit_limits(Parts& parts, Request& request) {
 
 Result<> admit_claim_limits(Parts& parts, Request& request) {
   const json::Node requests = request.object["spec"]["resources"]["requests"];
+  if (!json::equal(requests, request.old["spec"]["resources"]["requests"]))
+    TRY(require_readable_ranges(parts, request));
   Problems problems;
   each_limit(parts, request, "PersistentVolumeClaim", [&](json::Node limit) {
     check_least(limit["min"], requests, "PersistentVolumeClaim", problems);

@@ -12,6 +12,7 @@
 #include "api/node_labels.h"
 #include "api/pod/claims.h"
 #include "api/pod/node_terms.h"
+#include "api/pod/shared_images.h"
 #include "api/pod/volume_transfer.h"
 #include "api/skim.h"
 #include "api/storage/data_history.h"
@@ -24,8 +25,9 @@
 namespace coracle::apiserver {
 namespace {
 
-// Servers record in these which device holds a node's name.
-constexpr std::string_view kServerAnnotations[] = {"coracle.io/identity", "coracle.io/instance"};
+// Servers record in these which device holds a node's name, and administrators its images.
+constexpr std::string_view kServerAnnotations[] = {"coracle.io/identity", "coracle.io/instance",
+                                                   api::kSharedImagesAnnotation};
 
 Error refuse(const Request& request, std::string_view node, std::string_view what) {
   return forbidden(request, join({"node \"", node, "\" ", what}));

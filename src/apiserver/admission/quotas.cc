@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "api/guards.h"
 #include "api/pod/pod_amounts.h"
 #include "api/quantity.h"
 #include "apiserver/admission/admission.h"
@@ -94,6 +95,15 @@ std::string excess(json::Node hard, const QuotaUsage& more, const QuotaUsage& us
   return join({"requested: ", listed(asked), ", used: ", listed(taken), ", limited: ", limited});
 }
 
+// What a quota that cannot be read refuses. Events report the damage, and a new quota repairs it.
+bool may_use_more(const Request& request) {
+  const api::Kind* kind = request.kind;
+  if (!kind->namespaced || kind == &api::kResourceQuota || kind == &api::kEvent) return false;
+  if (request.creating() || request.subresource == api::Subresource::kResize) return true;
+  return kind != &api::kPod && api::quota_reads_content(*kind) &&
+         !json::equal(request.object["spec"], request.old["spec"]);
+}
+
 // A change as what a quota counts less and more of; parsed when the first quota looks at it.
 class Difference {
  public:
@@ -141,11 +151,22 @@ Quotas::~Quotas() {
 }
 
 void Quotas::start() {
-  api::for_each(store_, api::kResourceQuota, {}, [this](const api::ObjectRef& quota) {
-    namespaces_[std::string(quota->ns())][std::string(quota->name())];
-  });
-  store_.subscribe(*this);
-  started_ = true;
+  is_listed_ = true;
+  store_.list(api::kResourceQuota, {}, *this);
+  if (!std::exchange(started_, true)) store_.subscribe(*this);
+}
+
+bool Quotas::visit(const api::ObjectRef& quota) {
+  namespaces_[std::string(quota->ns())][std::string(quota->name())];
+  return true;
+}
+
+void Quotas::on_unreadable(std::string_view key) {
+  const api::StoredName quota = api::parse_storage_key(key);
+  if (quota.kind == nullptr)
+    is_listed_ = false;
+  else
+    namespaces_[std::string(quota.ns)][std::string(quota.name)];
 }
 
 void Quotas::on_quota(const api::Change& change) {
@@ -174,7 +195,7 @@ void Quotas::on_change(const api::Change& change) {
       if (!count.known || change.version <= count.counted_at) continue;
       const api::ObjectRef quota = store_.get(api::kResourceQuota, object.ns(), name);
       json::Tree tree;
-      if (quota) count.known = difference.apply(quota->parse(tree), count.used);
+      count.known = quota && difference.apply(quota->parse(tree), count.used);
     }
   }
   if (&object.kind() == &api::kResourceQuota) on_quota(change);
@@ -184,10 +205,7 @@ void Quotas::count(json::Node quota, std::string_view ns, Count& count) const {
   count.used.clear();
   for (const api::Kind* kind : api::all_kinds()) {
     if (!kind->namespaced || !api::quota_counts(quota["spec"]["hard"], *kind)) continue;
-    // Of other kinds only the number counts, and the store counts without decoding objects.
-    const bool is_measured =
-        kind == &api::kPod || kind == &api::kService || kind == &api::kPersistentVolumeClaim;
-    if (!is_measured) {
+    if (!api::quota_reads_content(*kind)) {  // The store counts without decoding objects.
       const Result<uint64_t> number = store_.count(join({api::storage_prefix(*kind), ns, "/"}), {});
       if (number) {
         QuotaUsage one;
@@ -253,15 +271,20 @@ Result<> Quotas::check(Request& request, json::Node quota, Count& counted) const
 }
 
 Result<> Quotas::admit(Request& request) {
+  if (started_ && !is_listed_) start();
+  if (started_ && !is_listed_ && may_use_more(request))
+    return forbidden(request, api::damaged_guard(api::kResourceQuota, {}).message);
   const auto found = namespaces_.find(request.ns);
   const bool counts = request.subresource == api::Subresource::kNone ||
                       request.subresource == api::Subresource::kResize;
   if (found == namespaces_.end() || !counts) return {};
   for (auto& [name, count] : found->second) {
-    const api::ObjectRef stored = store_.get(api::kResourceQuota, request.ns, name);
-    if (!stored) continue;
+    const Result<api::ObjectRef> stored =
+        api::find_guard(store_, api::kResourceQuota, request.ns, name);
+    if (!stored && may_use_more(request)) return forbidden(request, stored.error().message);
+    if (!stored || !*stored) continue;
     json::Tree tree;
-    TRY(check(request, stored->parse(tree), count));
+    TRY(check(request, (*stored)->parse(tree), count));
   }
   return {};
 }

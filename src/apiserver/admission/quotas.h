@@ -18,7 +18,7 @@
 
 namespace coracle::apiserver {
 
-class Quotas final : api::Feed {
+class Quotas final : api::Feed, api::Visitor {
  public:
   Quotas(store::Store& store, port::Clock& clock) : store_(store), clock_(clock) {}
   ~Quotas();
@@ -37,6 +37,8 @@ class Quotas final : api::Feed {
   using Counts = std::map<std::string, Count, std::less<>>;  // by the quota's name
 
   void on_change(const api::Change& change) override;
+  bool visit(const api::ObjectRef& quota) override;
+  void on_unreadable(std::string_view key) override;
   void on_quota(const api::Change& change);
   void count(json::Node quota, std::string_view ns, Count& count) const;
   Result<> check(Request& request, json::Node quota, Count& count) const;
@@ -46,6 +48,7 @@ class Quotas final : api::Feed {
   store::Store& store_;
   port::Clock& clock_;
   bool started_ = false;
+  bool is_listed_ = false;                                 // The names of all quotas are known.
   std::map<std::string, Counts, std::less<>> namespaces_;  // those that have quotas
 };
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/guards.h"
 #include "api/kinds/admissionregistration/webhook_configuration.h"
 #include "api/schema/processing.h"
 #include "apiserver/admission/admission.h"
@@ -301,22 +302,32 @@ Webhooks::~Webhooks() {
 }
 
 void Webhooks::start() {
-  read(api::kMutatingWebhookConfiguration);
-  read(api::kValidatingWebhookConfiguration);
+  read_all();
   store_.subscribe(*this);
   started_ = true;
 }
 
 void Webhooks::on_change(const api::Change& change) {
-  read(change.after->kind());
+  const api::Kind* kind = &change.after->kind();
+  if (kind == &api::kMutatingWebhookConfiguration || kind == &api::kValidatingWebhookConfiguration)
+    read_all();
 }
 
-void Webhooks::read(const api::Kind& kind) {
-  const bool mutating = &kind == &api::kMutatingWebhookConfiguration;
-  if (!mutating && &kind != &api::kValidatingWebhookConfiguration) return;
-  Configurations& all = mutating ? mutating_ : validating_;
+// Another server may have repaired the object meanwhile.
+Result<> Webhooks::check_usable() {
+  if (!usable_) read_all();
+  return usable_;
+}
+
+void Webhooks::read_all() {
+  usable_ = read(api::kMutatingWebhookConfiguration, mutating_);
+  Result<> validating = read(api::kValidatingWebhookConfiguration, validating_);
+  if (!validating) usable_ = std::move(validating);
+}
+
+Result<> Webhooks::read(const api::Kind& kind, Configurations& all) {
   const Configurations before = std::exchange(all, {});
-  api::for_each(store_, kind, {}, [&](const api::ObjectRef& object) {
+  return api::for_each_guard(store_, kind, {}, [&](const api::ObjectRef& object) {
     const auto same = std::ranges::find_if(before, [&](const auto& each) {
       return each->version == object->version() && each->name == object->name();
     });

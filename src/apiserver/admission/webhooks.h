@@ -22,6 +22,7 @@ class Webhooks final : api::Feed {
   void start();
   bool any_mutates() const { return !mutating_.empty(); }
   bool any_validates() const { return !validating_.empty(); }
+  Result<> check_usable();  // An error names a configuration that is damaged.
   // kDone: somebody is being asked, and the pipeline goes on by itself.
   Result<Next> mutate(Parts& parts, Exchange& exchange);
   // Once more those that want to hear of what was changed after them.
@@ -40,11 +41,13 @@ class Webhooks final : api::Feed {
   };
   static Result<Next> begin(Parts& parts, Exchange& exchange, const Terms& terms);
   void on_change(const api::Change& change) override;
-  void read(const api::Kind& kind);
+  void read_all();
+  Result<> read(const api::Kind& kind, Configurations& all);
 
   store::Store& store_;
   Configurations mutating_;
   Configurations validating_;
+  Result<> usable_;
   bool started_ = false;
 };
 

@@ -188,7 +188,7 @@ Decision Authorizer::decide(const User& user, const Attributes& attributes) cons
     Decision decision = authorize_node(state_, node_pods_, node, attributes);
     if (decision.allowed || !rbac_.allows(user, attributes)) return decision;
   } else if (!rbac_.allows(user, attributes)) {
-    return {};
+    return {false, rbac_.unusable_for(user, attributes.ns)};
   }
   return {true, {}};
 }

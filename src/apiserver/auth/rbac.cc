@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "api/guards.h"
 #include "api/quarantine/quarantine.h"
 #include "base/bytes.h"
 
@@ -203,22 +204,54 @@ void Rbac::start() {
   ASSERT(!started_);
   for (const api::Kind* kind :
        {&api::kClusterRole, &api::kRole, &api::kClusterRoleBinding, &api::kRoleBinding}) {
-    api::for_each(store_, *kind, {}, [this](const api::ObjectRef& object) { take(object); });
+    store_.list(*kind, {}, *this);
   }
   store_.subscribe(*this);
   started_ = true;
 }
 
+bool Rbac::visit(const api::ObjectRef& object) {
+  take(object);
+  return true;
+}
+
+void Rbac::on_unreadable(std::string_view key) {
+  if (const api::Kind* kind = api::parse_storage_key(key).kind)
+    unusable_[std::string(key)] = api::damaged_guard(*kind, key).message;
+}
+
+std::string Rbac::unusable_for(const User& user, std::string_view ns) const {
+  if (user.in("system:unauthenticated")) return {};
+  for (const auto& [key, why] : unusable_) {
+    const api::StoredName object = api::parse_storage_key(key);
+    if (!object.ns.empty() && object.ns != ns) continue;
+    if (object.kind == &api::kRoleBinding || object.kind == &api::kClusterRoleBinding) return why;
+    for (const std::string_view scope : {std::string_view(), ns}) {
+      const auto at = bindings_.find(scope);
+      if (at == bindings_.end()) continue;
+      for (const auto& [name, binding] : at->second) {
+        if (binding.role_ns == object.ns && binding.role == object.name && applies(binding, user))
+          return why;
+      }
+    }
+  }
+  return {};
+}
+
 void Rbac::on_change(const api::Change& change) {
   const api::Kind* kind = &change.after->kind();
   if (kind->group != api::kRole.group) return;
+  if (!unusable_.empty()) unusable_.erase(std::string(change.after->key()));
   if (change.type == api::ChangeType::kDeleted) return drop(*change.after);
   take(change.after);
 }
 
 void Rbac::take(const api::ObjectRef& object) {
   const api::ObjectWork work("apiserver", *object);
-  if (work.is_quarantined()) return;
+  if (work.is_quarantined()) {
+    unusable_[std::string(object->key())] = api::quarantined_guard(*object).message;
+    return drop(*object);
+  }
   json::Tree tree;
   const json::Node root = object->parse(tree);
   const api::Kind* kind = &object->kind();

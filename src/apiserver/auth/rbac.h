@@ -45,7 +45,7 @@ Rules rules_of(json::Node role);
 // Whether `held` allow all that `wanted` would; what is missing is appended to `missing`.
 bool covers(const Rules& held, const Rules& wanted, std::string& missing);
 
-class Rbac final : api::Feed {
+class Rbac final : api::Feed, api::Visitor {
  public:
   explicit Rbac(store::Store& store) : store_(store) {}
   ~Rbac();
@@ -54,6 +54,8 @@ class Rbac final : api::Feed {
 
   void start();  // takes in what is stored
   bool allows(const User& user, const Attributes& asked) const;
+  // Names a damaged or quarantined role or binding that might have allowed the user more.
+  std::string unusable_for(const User& user, std::string_view ns) const;
   // All rules that a user has in a namespace, those for all namespaces first.
   Rules rules_for(const User& user, std::string_view ns) const;
   // Null if there is no such role. Empty ns: a ClusterRole.
@@ -72,6 +74,8 @@ class Rbac final : api::Feed {
   using Bindings = std::map<std::string, Binding, std::less<>>;
 
   void on_change(const api::Change& change) override;
+  bool visit(const api::ObjectRef& object) override;
+  void on_unreadable(std::string_view key) override;
   void take(const api::ObjectRef& object);
   void drop(const api::Object& object);
   static bool applies(const Binding& binding, const User& user);
@@ -82,6 +86,7 @@ class Rbac final : api::Feed {
   bool started_ = false;
   std::map<std::pair<std::string, std::string>, Rules, std::less<>> roles_;
   std::map<std::string, Bindings, std::less<>> bindings_;  // by namespace; "" for all
+  std::map<std::string, std::string> unusable_;            // why, by storage key
 };
 
 }  // namespace coracle::apiserver

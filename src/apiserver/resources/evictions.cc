@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "api/conditions.h"
+#include "api/guards.h"
 #include "api/pod/pod_phase.h"
 #include "api/selector.h"
 #include "base/bytes.h"
@@ -29,17 +30,21 @@ Error refusal(std::string cause) {
   return error;
 }
 
-std::vector<api::ObjectRef> budgets_of(const api::State& state,
-                                       const api::Object& pod,
-                                       json::Node node) {
+Result<std::vector<api::ObjectRef>> budgets_of(const api::State& state,
+                                               const api::Object& pod,
+                                               json::Node node) {
   std::vector<api::ObjectRef> found;
-  api::for_each(state, api::kPodDisruptionBudget, pod.ns(), [&](const api::ObjectRef& budget) {
-    json::Tree tree;
-    const json::Node selector = budget->parse(tree)["spec"]["selector"];
-    if (api::LabelSelector::from_object(selector).matches(node["metadata"]["labels"]))
-      found.push_back(budget);
-  });
-  return found;
+  const Result<> read = api::for_each_guard(
+      state, api::kPodDisruptionBudget, pod.ns(), [&](const api::ObjectRef& budget) {
+        json::Tree tree;
+        const json::Node selector = budget->parse(tree)["spec"]["selector"];
+        if (api::LabelSelector::from_object(selector).matches(node["metadata"]["labels"]))
+          found.push_back(budget);
+      });
+  if (read) return found;
+  Error error = refusal(read.error().message);
+  error.message += join({" The ", read.error().message, "."});
+  return error;
 }
 
 // As the budget's controller counts them.
@@ -84,7 +89,7 @@ Result<> admit_eviction(const api::State& state,
   json::Tree tree;
   const json::Node node = pod.parse(tree);
   if (is_no_loss(pod, node)) return {};
-  const std::vector<api::ObjectRef> budgets = budgets_of(state, pod, node);
+  const std::vector<api::ObjectRef> budgets = TRY(budgets_of(state, pod, node));
   if (budgets.empty()) return {};
   if (budgets.size() > 1) {
     return fail(Code::kInternal,

@@ -255,7 +255,9 @@ Result<> decode_applied(Parts& parts, Request& request) {
   const json::Node applied = request.body;
   const api::FieldType type = api::object_type(*request.kind);
   Arena& arena = request.owners;
-  const Result<api::FieldSet> fields = api::fields_applied(arena, type, applied);
+  const bool is_manifest = request.http.path.empty();
+  const Result<api::FieldSet> fields = api::fields_applied(
+      arena, type, applied, is_manifest ? api::RepeatedKeys::kAllow : api::RepeatedKeys::kRefuse);
   if (!fields) return not_typed(request, fields.error().message);
   const api::FieldSet& wanted = *fields;
   Entries entries = entries_before(request);

@@ -4,6 +4,7 @@
 #include "api/commands/remote_commands.h"
 #include "base/bytes.h"
 #include "cli/printable.h"
+#include "cli/remote/terminal_text.h"
 #include "json/tree.h"
 
 namespace coracle::cli {
@@ -107,6 +108,19 @@ void CommandCall::end(Result<int> exit_status) {
 void CommandCall::wake() {
   silent_periods_ = 0;
   if (!is_over_) machine_.stop();
+}
+
+Result<std::string> command_output(port_linux::Machine& machine,
+                                   ApiSession& session,
+                                   const CommandRequest& request,
+                                   std::string* node) {
+  CommandCall call(machine, session, request);
+  while (!call.is_over())
+    machine.run();
+  if (!call.exit_status()) return call.exit_status().error();
+  if (node != nullptr) *node = call.node();
+  if (*call.exit_status() == 0) return take_terminal_text(call.output, true);
+  return fail(Code::kConflict, std::string(trim(take_terminal_text(call.errors, true))));
 }
 
 }  // namespace coracle::cli

@@ -62,4 +62,11 @@ class CommandCall final : http::DuplexEvents, port::Alarm {
   UploadWindow window_;
 };
 
+// Runs a command to its end. Any exit status but 0 is an error with the command's message. `node`
+// receives the device on which it ran.
+Result<std::string> command_output(port_linux::Machine& machine,
+                                   ApiSession& session,
+                                   const CommandRequest& request,
+                                   std::string* node = nullptr);
+
 }  // namespace coracle::cli

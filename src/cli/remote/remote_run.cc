@@ -13,7 +13,9 @@
 #include "cli/pause.h"
 #include "cli/progress_bar.h"
 #include "cli/remote/command_call.h"
+#include "cli/remote/image_record.h"
 #include "cli/remote/terminal_text.h"
+#include "cli/retire/retirement.h"
 #include "config/option_values.h"
 #include "control/credential_handler.h"
 #include "json/tree.h"
@@ -101,7 +103,8 @@ bool runs_as_requests(ApiSession& session, const RemoteCommand& command, int sta
 Result<int> exchange_streams(port_linux::Machine& machine,
                              CommandCall& call,
                              ArchiveInput& input,
-                             ArchiveOutput* output) {
+                             ArchiveOutput* output,
+                             std::string* printed = nullptr) {
   ProgressBar progress;
   std::string buffer(input.bytes != nullptr ? 16 * 1024 : 0, '\0');
   Mono active = machine.clock().now();
@@ -118,7 +121,9 @@ Result<int> exchange_streams(port_linux::Machine& machine,
       progress.show_bytes(bytes += std::exchange(call.output, {}).size(), 0);
     }
     if (!call.output.empty() || !call.errors.empty()) progress.erase();
-    print(take_terminal_text(call.output));
+    const std::string text = take_terminal_text(call.output);
+    print(text);
+    if (printed != nullptr) *printed += text;
     if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) return 1;  // the caller reports why
     print_error(take_terminal_text(call.errors, true));
     if (call.is_over()) return call.exit_status();
@@ -132,7 +137,22 @@ Result<int> exchange_streams(port_linux::Machine& machine,
   }
 }
 
+Result<int> follow_image_load(port_linux::Machine& machine,
+                              ApiSession& session,
+                              CommandCall& call,
+                              ArchiveInput& input) {
+  std::string printed;
+  const int status = TRY(exchange_streams(machine, call, input, nullptr, &printed));
+  if (status != 0) return status;
+  if (const Result<> recorded = record_loaded_images(machine, session, call.node(), printed);
+      !recorded)
+    print_error(join({"warning: other nodes will not take the image from this one: ",
+                      recorded.error().message, "\n"}));
+  return 0;
+}
+
 Result<int> follow_call(port_linux::Machine& machine,
+                        ApiSession& session,
                         CommandCall& call,
                         const RemoteCommand& command,
                         const std::string& file) {
@@ -140,6 +160,7 @@ Result<int> follow_call(port_linux::Machine& machine,
     return fail(Code::kBadRequest, "an s3:// URL is not supported here; name a file");
   ArchiveInput input;
   if (command.is(RemoteCommand::kUploads)) input = TRY(open_archive_file(file));
+  if (command.name() == "image-load") return follow_image_load(machine, session, call, input);
   if (!command.is(RemoteCommand::kDownloads))
     return exchange_streams(machine, call, input, nullptr);
   ArchiveOutput output(file);
@@ -152,9 +173,11 @@ Result<int> follow_call(port_linux::Machine& machine,
 }
 
 // The new administrator's kubeconfig would exist only on the servers.
-Result<> refuse_own_revocation(const ApiSession& session,
+Result<> refuse_own_revocation(ApiSession& session,
                                const RemoteCommand& command,
                                const Arguments& arguments) {
+  if (command.name() == "node-revoke" && !arguments.config.force)
+    return check_own_certificate(session, arguments.positional[1]);
   if (command.name() != "credential-revoke" || arguments.config.force) return {};
   const std::string& subject = arguments.positional[1];
   const Result<pki::CertificateFacts> own = pki::read_certificate(session.certificate_pem());
@@ -187,7 +210,7 @@ Result<std::optional<int>> call_device(const RemoteCommand& command, Arguments& 
   }
   if (command.is(RemoteCommand::kPerDevice) && config.node.empty())
     print_error(join({"on server ", call.node(), "; --node chooses another device\n"}));
-  Result<int> status = follow_call(machine, call, command,
+  Result<int> status = follow_call(machine, *session, call, command,
                                    has_client_file(command) ? arguments.positional.back() : "");
   if (!status && !call.exit_status() && !command.is(RemoteCommand::kReadOnly))
     status.error().message += "; the command may have taken effect";

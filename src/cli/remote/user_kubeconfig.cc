@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/remote/credential_plugin.h"
+#include "cluster/startup/admin_kubeconfig.h"
 #include "config/environment.h"
 
 namespace coracle::cli {
@@ -96,9 +97,16 @@ std::vector<std::string> default_kubeconfigs(port::Disk& disk) {
   return paths;
 }
 
+std::string kubeconfig_path(port::Disk& disk, const Config& config) {
+  const std::string own = cluster::own_kubeconfig_path(config);
+  const bool is_chosen = is_given(config, "kubeconfig") || !config.context.empty();
+  return !is_chosen && disk.read_file(own) ? own : config.kubeconfig;
+}
+
 Result<UserKubeconfig> read_user_kubeconfig(port::Disk& disk, const Config& config) {
-  const std::vector<std::string> paths =
-      config.kubeconfig.empty() ? default_kubeconfigs(disk) : std::vector{config.kubeconfig};
+  const std::vector<std::string> paths = config.kubeconfig.empty()
+                                             ? default_kubeconfigs(disk)
+                                             : std::vector{kubeconfig_path(disk, config)};
   json::Tree tree;
   const json::Node merged = tree.make_object();
   merged.set("current-context", config.context);

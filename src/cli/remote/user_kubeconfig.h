@@ -19,5 +19,7 @@ struct UserKubeconfig : cluster::Kubeconfig {
 
 // Of Config::kubeconfig or, if that is empty, of default_kubeconfigs().
 Result<UserKubeconfig> read_user_kubeconfig(port::Disk& disk, const Config& config);
+// config.kubeconfig, or this server's own file if the user has named none.
+std::string kubeconfig_path(port::Disk& disk, const Config& config);
 
 }  // namespace coracle::cli

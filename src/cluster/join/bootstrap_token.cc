@@ -38,6 +38,7 @@ std::string token_secret_body(const BootstrapToken& token) {
   if (token.expires) put("expiration", rfc3339(*token.expires));
   if (token.issued) put("coracle-issued", rfc3339(*token.issued));
   if (token.uses) put("coracle-uses", std::to_string(*token.uses));
+  if (token.server_minutes) put(kServerMinutesKey, std::to_string(*token.server_minutes));
   if (!token.description.empty()) put("description", token.description);
   return json::write(root);
 }
@@ -54,6 +55,7 @@ BootstrapToken read_token_secret(json::Node secret) {
   token.devices = value_of(secret, "coracle-devices");
   const std::string uses = value_of(secret, "coracle-uses");
   if (!uses.empty()) token.uses = parse_signed(uses).value_or(0);
+  token.server_minutes = parse_signed(value_of(secret, kServerMinutesKey));
   const bool usable = value_of(secret, "usage-bootstrap-authentication") == "true" &&
                       secret["type"].string() == kTokenType;
   if (usable) token.secret = value_of(secret, "token-secret");

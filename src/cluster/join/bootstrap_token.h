@@ -18,10 +18,11 @@ namespace coracle::cluster {
 struct BootstrapToken {
   std::string id;
   std::string secret;
-  std::string role = "agent";   // "server" admits both
-  std::optional<Wall> issued;   // by the cluster time: controllers/token_cleaner.cc
-  std::optional<Wall> expires;  // unset: never
-  std::optional<int64_t> uses;  // left; unset: any number
+  std::string role = "agent";             // "server" admits both
+  std::optional<Wall> issued;             // by the cluster time: controllers/token_cleaner.cc
+  std::optional<Wall> expires;            // unset: never
+  std::optional<int64_t> uses;            // left; unset: any number
+  std::optional<int64_t> server_minutes;  // first_token_window.h
   std::string description;
   std::string uid;      // of the Secret that it was read from
   std::string devices;  // those that its uses were counted for, the latest, one behind the other
@@ -29,6 +30,7 @@ struct BootstrapToken {
 
 inline constexpr std::string_view kTokenNamespace = "kube-system";
 inline constexpr std::string_view kTokenType = "bootstrap.kubernetes.io/token";
+inline constexpr std::string_view kServerMinutesKey = "coracle-server-minutes";
 std::string token_secret_name(std::string_view id);
 
 std::string token_secret_body(const BootstrapToken& token);  // JSON of the Secret

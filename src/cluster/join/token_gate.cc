@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "budget/refusals.h"
+#include "cluster/join/first_token_window.h"
 #include "pki/digest.h"
 #include "pki/join_token.h"
 
@@ -75,8 +76,11 @@ Result<BootstrapToken> TokenGate::check(const http::Request& request,
     return fail(Code::kUnauthorized, join({"the token has reached its use limit; ", kMakeToken}));
   if (role == "server" && token.role != "server")
     return fail(Code::kForbidden,
-                "the token is valid for agents only; create one for a server with `coracle token "
-                "create --role server`");
+                join({"the token is valid for agents only",
+                      token.description == kFirstTokenDescription
+                          ? " (that of the first server admits servers only on the first day)"
+                          : "",
+                      "; create one for a server with `coracle token create --role server`"}));
   return token;
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/search.h"
 #include "cluster/manifests/manifest_objects.h"
 #include "port/jobs.h"
 
@@ -17,6 +18,7 @@ constexpr Duration kManifestRetryWithoutQuorum = seconds(10);
 // Until then an object may only be waiting for its kind or its namespace's ServiceAccount.
 constexpr Duration kReportAfterBackOff = seconds(3);
 constexpr int kLastApplyRank = 3;
+constexpr std::string_view kDefaultNamespaceUsed = "ManifestWithoutNamespace";
 constexpr std::string_view kPruneSkipped = "PruneSkipped";
 
 }  // namespace
@@ -267,6 +269,15 @@ bool ManifestApplier::apply_object(const Step& step) {
     context_.client.try_replacement(std::move(*call), *this, 0);
     return true;
   }
+  // `helm template -n` leaves the namespace out of many charts' objects.
+  const api::ManifestObject& object = file.objects[step.object];
+  if (object.ns.empty() && !call->key.ns.empty() &&
+      (contains(object.json, R"(:"Helm")") || contains(object.json, R"(chart":")")) &&
+      reported_.insert(join({file.path, kDefaultNamespaceUsed, file.digest})).second)
+    report(kDefaultNamespaceUsed, join({file.path, ": ", object.kind, " \"", object.name,
+                                        "\" of a Helm chart has no namespace and goes to "
+                                        "\"default\"; to choose one, begin the file with \"",
+                                        api::kNamespaceComment, " NAME\""}));
   progress_[step.file].has_written = true;
   context_.client.apply(std::move(*call), "coracle-manifests", *this, 0);
   return true;
@@ -387,6 +398,8 @@ void ManifestApplier::fail_step(const Step& step, const Error& error) {
 void ManifestApplier::report(std::string_view reason, const std::string& message) {
   if (reason == kPruneSkipped)
     LOG(kWarn, "cluster: an object of a manifest was not pruned", kv("error", message));
+  else if (reason == kDefaultNamespaceUsed)
+    LOG(kWarn, "cluster: a manifest names no namespace", kv("error", message));
   else
     LOG(kWarn, "cluster: cannot apply a manifest", kv("error", message));
   if (!warnings_) warnings_ = std::make_unique<NodeWarnings>(context_.client, context_.clock);

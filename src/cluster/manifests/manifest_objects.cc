@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/crd/custom_kinds.h"
+#include "api/manifest/manifest_file.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "cluster/manifests/data_holders.h"
@@ -11,8 +12,6 @@
 namespace coracle::cluster {
 
 namespace {
-
-constexpr std::string_view kManifestAnnotation = "coracle.io/manifest";
 
 std::string_view annotation_of(const api::Object& object, std::string_view name) {
   return api::skim(object.text(), {"metadata", "annotations", name});
@@ -60,7 +59,7 @@ std::string reason_to_keep(const store::Store& store,
 
 std::optional<api::Call> pruning_deletion(const api::State& state, const api::Key& key) {
   const api::ObjectRef stored = state.get(*key.kind, key.ns, key.name);
-  if (!stored || stored->deleting() || annotation_of(*stored, kManifestAnnotation).empty() ||
+  if (!stored || stored->deleting() || annotation_of(*stored, api::kManifestAnnotation).empty() ||
       annotation_of(*stored, kPruneAnnotation) == "false")
     return std::nullopt;
   api::Call call;
@@ -142,9 +141,9 @@ Result<api::Call> apply_call(const api::State& state,
   if (const json::Node given = metadata["annotations"];
       given && !given.is_null() && !given.is_object())
     return fail(Code::kBadRequest, "metadata.annotations must be a map");
-  metadata["annotations"].remove(kManifestAnnotation);
-  if (!stored || !annotation_of(*stored, kManifestAnnotation).empty())
-    metadata.object("annotations").set(kManifestAnnotation, std::string_view(file));
+  metadata["annotations"].remove(api::kManifestAnnotation);
+  if (!stored || !annotation_of(*stored, api::kManifestAnnotation).empty())
+    metadata.object("annotations").set(api::kManifestAnnotation, std::string_view(file));
   call.body = json::write(body);
   return call;
 }

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "api/guards.h"
 #include "api/network/agent_link.h"
 #include "api/pod/image_policy.h"
 #include "api/skim.h"
@@ -38,6 +39,7 @@ class CacheFiller final : public api::Visitor {
  public:
   CacheFiller(client::Cache& cache, size_t room) : cache_(cache), room_(room) {}
   bool is_full() const { return is_full_; }
+  void on_unreadable(std::string_view) override { is_full_ = true; }
 
   bool visit(const api::ObjectRef& object) override {
     if (!object) return true;
@@ -125,14 +127,18 @@ void NodeCache::on_change(const api::Change& change) {
   timer_.save_within(delay);
 }
 
-// A Pod is never kept without the NetworkPolicies of its namespace.
+// A Pod is never kept without the image policy and the NetworkPolicies of its namespace.
 std::string NodeCache::contents() {
   const store::Store& store = context_.store;
   client::Cache cache;
   if (const api::ObjectRef node = store.get(api::kNode, {}, node_name_)) cache.put(node);
   needs_.clear();
   CacheFiller own(cache, kCachedPodBytesMax);
-  own.visit(store.get(api::kConfigMap, api::kImagePolicyNamespace, api::kImagePolicyName));
+  if (const Result<api::ObjectRef> image_policy = api::find_guard(
+          store, api::kConfigMap, api::kImagePolicyNamespace, api::kImagePolicyName))
+    own.visit(*image_policy);
+  else
+    own.on_unreadable({});
   std::string_view ns;
   for (const api::Key& key : pods_) {
     const api::ObjectRef pod = store.get(api::kPod, key.ns, key.name);

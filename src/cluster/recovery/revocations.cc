@@ -72,7 +72,7 @@ class RevocationCollector final : api::Visitor {
     }
     return true;
   }
-  void on_unreadable() override { is_complete_ = false; }
+  void on_unreadable(std::string_view) override { is_complete_ = false; }
 
   const api::State& state_;
   Revocations& found_;

@@ -106,6 +106,7 @@ Result<> use_search_result(port::Disk& disk, Config& config, std::optional<Found
   LOG(kWarn, "cluster: joining the former cluster of this server instead of creating one",
       kv("reason", describe(*found, config)));
   config.join = endpoint_text(found->server);
+  if (!config.server_token.empty()) config.token = config.server_token;
   return {};
 }
 

@@ -2,8 +2,13 @@
 #include "cluster/startup/admin_kubeconfig.h"
 
 #include <charconv>
+#include <optional>
+#include <tuple>
 
 #include "base/bytes.h"
+#include "base/log.h"
+#include "cluster/startup/shared_kubeconfig.h"
+#include "port/erase.h"
 
 namespace coracle::cluster {
 
@@ -41,14 +46,38 @@ Result<> write_in_place(port::Disk& disk,
   return disk.write_file(path, text, mode);
 }
 
-// Writes nothing to flash at a start that changes nothing.
+// The file keeps its owner.
+Result<> replace_kubeconfig(port::Disk& disk,
+                            const std::string& path,
+                            const std::string& text,
+                            uint32_t mode) {
+  if (is_special_file(disk, path)) return write_in_place(disk, path, text, mode);
+  Result<port::FileStat> before = disk.stat(path);
+  TRY(disk.replace_file(path, text, kOwnerOnly));
+  port::FileStat stat = TRY(disk.stat(path));
+  if (before) std::tie(stat.uid, stat.gid) = std::tie(before->uid, before->gid);
+  stat.mode = mode;
+  const auto file = TRY(disk.open(path, port::OpenMode::kRead));
+  return file->set_metadata(stat);
+}
+
+// Empty for what is not a file, such as /dev/null.
+Result<std::string> read_present(port::Disk& disk, const std::string& path) {
+  const Result<port::FileStat> stat = disk.stat(path);
+  if (!stat || stat->type != port::FileType::kFile) return std::string();
+  return disk.read_file(path);
+}
+
+// Writes nothing to flash at a start that changes nothing. Without write-kubeconfig-mode, the
+// permissions of an existing file are its owner's choice.
 Result<> update_file(port::Disk& disk,
                      const std::string& path,
                      const std::string& text,
-                     uint32_t mode) {
-  const Result<std::string> present = disk.read_file(path);
-  if (!present || *present != text) TRY(disk.replace_file(path, text, kOwnerOnly));
-  return set_file_mode(disk, path, mode);
+                     std::optional<uint32_t> mode) {
+  const Result<std::string> present = read_present(disk, path);
+  if (!present || *present != text)
+    return replace_kubeconfig(disk, path, text, mode.value_or(kOwnerOnly));
+  return mode ? set_file_mode(disk, path, *mode) : Result<>();
 }
 
 }  // namespace
@@ -67,19 +96,43 @@ Result<uint32_t> kubeconfig_mode(const Config& config) {
                     "\": expected octal permissions that let the owner read, such as 0644"}));
 }
 
+std::string own_kubeconfig_path(const Config& config) {
+  return config.data_dir + "/admin.kubeconfig";
+}
+
 Result<> write_admin_kubeconfig(port::Disk& disk, const Config& config, const std::string& text) {
   const std::string& path = config.write_kubeconfig;
   const std::string copy = config.run_dir + "/admin.kubeconfig";
-  const uint32_t mode = TRY(kubeconfig_mode(config));
-  if (is_special_file(disk, path)) return write_in_place(disk, path, text, mode);
-  // Without the option, the permissions of an existing file are its owner's choice.
-  const Result<std::string> present = disk.read_file(path);
-  if (!config.write_kubeconfig_mode.empty())
+  std::optional<uint32_t> mode;
+  if (!config.write_kubeconfig_mode.empty()) mode = TRY(kubeconfig_mode(config));
+  if (path == own_kubeconfig_path(config)) {
     TRY(update_file(disk, path, text, mode));
-  else if (!present || *present != text)
-    TRY(disk.replace_file(path, text, mode));
-  if (path != config.data_dir + "/admin.kubeconfig" || path == copy) return {};
-  return (mode & kReadableByOthers) != 0 ? update_file(disk, copy, text, mode) : disk.remove(copy);
+    if (path == copy) return {};
+    return (mode.value_or(0) & kReadableByOthers) != 0 ? update_file(disk, copy, text, mode)
+                                                       : disk.remove(copy);
+  }
+  TRY(update_file(disk, own_kubeconfig_path(config), text, {}));
+  const std::string present = TRY(read_present(disk, path));
+  const Result<std::string> merged = trim(present).empty() ? text : with_own_entries(present, text);
+  if (merged) return update_file(disk, path, *merged, mode);
+  LOG(kError, "daemon: write-kubeconfig names a file that is left as it is; repair or remove it",
+      kv("path", path), kv("error", merged.error().message));
+  return {};
+}
+
+Result<> remove_admin_kubeconfig(port::Disk& disk, const Config& config) {
+  const std::string& path = config.write_kubeconfig;
+  const Result<std::string> own = disk.read_file(own_kubeconfig_path(config));
+  const std::string present = TRY(read_present(disk, path));
+  if (own && path != own_kubeconfig_path(config) && !present.empty()) {
+    const Result<std::string> rest = without_own_entries(present, *own);
+    if (rest && rest->empty() && !is_special_file(disk, path))
+      TRY(disk.remove(path));
+    else if (rest)
+      TRY(update_file(disk, path, *rest, TRY(disk.stat(path)).mode));
+  }
+  TRY(disk.remove(config.run_dir + "/admin.kubeconfig"));
+  return port::erase_file(disk, own_kubeconfig_path(config));
 }
 
 }  // namespace coracle::cluster

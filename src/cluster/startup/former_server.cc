@@ -18,8 +18,8 @@ Result<> set_server_state_aside(port::Disk& disk, const std::string& data_dir) {
     if (disk.stat(data_dir + name)) TRY(disk.rename(data_dir + name, directory + name));
   }
   LOG(kWarn,
-      "cluster: the former store and CA keys of this device were moved; delete them if they are "
-      "not needed",
+      "cluster: the former store and CA keys of this device were moved; unless they are of the "
+      "cluster that it has joined, they stay until you delete them",
       kv("path", directory));
   TRY(disk.sync_directory(directory));
   return disk.sync_directory(data_dir);

@@ -134,8 +134,12 @@ Result<> resolve_startup_options(std::string_view command,
     if (!read && is_first_start && config.skipped.empty()) return read;
     skip_on_error(read);
   }
+  const bool joins = !config.join.empty() || !config.server.empty();
+  if (config.role == "server" && joins && !config.server_token.empty())
+    config.token = config.server_token;
   if (config.join.empty() && !config.server.empty())
     skip_on_error(join_by_server_option(config, disk));
+  if (!config.join.empty() && is_first_start) TRY(parse_join_addresses(config.join));
   if (config.role == "server") skip_on_error(resolve_backups(config, disk));
   if (config.role == "server") skip_on_error(resolve_oidc_options(config, disk));
   warn_about_unused_keys(config, disk);

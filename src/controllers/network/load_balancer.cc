@@ -10,7 +10,7 @@
 #include <algorithm>
 
 #include "api/conditions.h"
-#include "api/ports.h"
+#include "api/network/pod_encryption.h"
 #include "base/bytes.h"
 #include "controllers/census.h"
 #include "controllers/controller.h"
@@ -24,8 +24,7 @@ namespace coracle::controllers {
 namespace {
 
 constexpr size_t kAddressesMax = 64;
-// What the daemon itself listens on, and the way in for who mends a device.
-constexpr int64_t kOwnPorts[] = {22, api::kApiPort, api::kMemberPort, api::kAgentPort};
+constexpr int64_t kSshPort = 22;  // the way in for whoever repairs a device
 
 bool is_ours(const Now& now, json::Node service) {
   return api::is_balanced_by_nodes(service) && !has_foreign_status(now, service) &&
@@ -50,8 +49,12 @@ bool share_a_port(json::Node a, json::Node b) {
 // Empty: the ports are free.
 std::string taken_by(const Now& now, const Parsed& service) {
   for (const json::Node port : service.node["spec"]["ports"]) {
-    if (std::ranges::find(kOwnPorts, port["port"].integer()) != std::end(kOwnPorts))
+    const std::string_view protocol = port["protocol"].string("TCP");
+    if (protocol == "TCP" && port["port"].integer() == kSshPort)
       return "a port that is reserved on the nodes";
+    std::string reserved =
+        api::reserved_port(now.listeners, now.state, protocol, port["port"].integer());
+    if (!reserved.empty()) return reserved;
   }
   std::string owner;
   bool is_earlier = true;
@@ -103,6 +106,21 @@ std::string addresses_for(const Now& now, const api::Key& key, json::Node servic
   return addresses;
 }
 
+// Why a Service has no address, if it has none.
+struct Pending {
+  std::string_view reason;
+  std::string message;
+};
+
+Pending why_pending(json::Node service, std::string_view taken) {
+  if (!taken.empty()) return {"PortUnavailable", join({"the Service requests ", taken})};
+  if (service["spec"]["externalTrafficPolicy"].string() == "Local")
+    return {"NoReadyEndpoints",
+            "no ready node has a ready endpoint, which externalTrafficPolicy Local needs"};
+  return {"NoReadyNodes",
+          "no ready node that takes part in load balancers has an address of the Service's family"};
+}
+
 // Removes our condition from a Service that is no longer ours.
 api::Plan release(const Parsed& service) {
   api::Plan plan;
@@ -129,14 +147,18 @@ Result<api::Plan> plan_load_balancer(const Now& now, const api::Key& key) {
   const std::string addresses =
       taken.empty() ? addresses_for(now, key, service.node) : std::string();
   const std::string before = ingress_addresses(service.node);
-  if (!taken.empty())
+  const Pending pending = why_pending(service.node, taken);
+  const std::string_view reason = addresses.empty() ? pending.reason : "Assigned";
+  const json::Node condition = api::find_condition(service.node["status"], kNodesCondition);
+  const bool is_news = addresses != before || condition["reason"].string() != reason ||
+                       condition["message"].string() != trim(addresses);
+  if (!taken.empty() || (addresses.empty() && is_news))
     plan.notes.push_back({object,
                           true,
                           "SyncLoadBalancerFailed",
-                          join({"Error syncing load balancer: the Service requests ", taken}),
+                          "Error syncing load balancer: " + pending.message,
                           {}});
-  const json::Node condition = api::find_condition(service.node["status"], kNodesCondition);
-  if (addresses == before && condition["message"].string() == trim(addresses)) return plan;
+  if (!is_news) return plan;
   warn_of_ignored_annotations(service, false, plan);
   if (!service.node["spec"]["loadBalancerIP"].string().empty())
     plan.notes.push_back({object,
@@ -146,11 +168,15 @@ Result<api::Plan> plan_load_balancer(const Now& now, const api::Key& key) {
                           "addresses, not from "
                           "a load-balancer-pool",
                           {}});
-  api::set_condition(service.node.object("status"),
-                     {kNodesCondition, addresses.empty() ? "False" : "True",
-                      addresses.empty() ? "Pending" : "Assigned", std::string(trim(addresses))},
-                     now.wall);
+  api::set_condition(
+      service.node.object("status"),
+      {kNodesCondition, addresses.empty() ? "False" : "True", reason, std::string(trim(addresses))},
+      now.wall);
   set_ingress_addresses(service.node, addresses);
+  if (addresses == before && addresses.empty()) {
+    plan.calls.push_back(update_call(service, api::Subresource::kStatus));
+    return plan;
+  }
   plan.add(update_call(service, api::Subresource::kStatus),
            {object,
             false,
@@ -180,7 +206,9 @@ void wake_for_node(const News& change, const api::State& state, Keys& keys) {
   const Census::Node before = Census::read_before(change);
   const Census::Node after = Census::read_after(change);
   const bool same = before.address == after.address && before.address6 == after.address6;
-  if (before.balances != after.balances || (after.balances && !same)) wake_all(state, keys);
+  if (before.balances != after.balances || (after.balances && !same) ||
+      api::changes_wireguard_port(change))
+    wake_all(state, keys);
 }
 
 void wake_for_slice(const News& change, const api::State&, Keys& keys) {

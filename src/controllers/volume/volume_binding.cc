@@ -116,7 +116,12 @@ void ClaimPlan::ask_provisioner(std::string_view class_name) {
     return note(true, "ProvisioningFailed", join({"no volume plugin matched name: ", by.string()}));
   }
   const json::Node notes = next_.node["metadata"].object("annotations");
-  if (by.string() != api::kLocalPath) {
+  if (by.string() == "rancher.io/local-path") {
+    note(true, "ExternalProvisioning",
+         join({"Waiting for the external provisioner 'rancher.io/local-path'. For the built-in "
+               "one, create the StorageClass again with 'provisioner: ",
+               api::kLocalPath, "'."}));
+  } else if (by.string() != api::kLocalPath) {
     note(false, "ExternalProvisioning",
          join({"Waiting for a volume to be created either by the external provisioner '",
                by.string(),

@@ -54,6 +54,9 @@ class Daemons {
   bool is_fresh(const Parsed& pod) const {
     return pod.node["metadata"]["labels"][kRevisionHash].string() == revisions_.current_hash();
   }
+  bool may_be_available(const Parsed& pod) const {
+    return controllers::may_be_available(now_, pod, spec()["minReadySeconds"].integer());
+  }
   bool is_available(const Parsed& pod) const {
     return controllers::is_available(now_, pod, spec()["minReadySeconds"].integer());
   }

@@ -49,7 +49,7 @@ void Daemons::roll_missing(int64_t unavailable_max) {
       ++unavailable;
     } else if (pair.fresh != nullptr) {
       unavailable += is_available(*pair.fresh) ? 0 : 1;
-    } else if (!is_available(*pair.old)) {
+    } else if (!may_be_available(*pair.old)) {
       useless.push_back(pair.old);
       ++unavailable;
     } else {
@@ -77,7 +77,7 @@ void Daemons::roll_surging(int64_t surge_max) {
       continue;
     }
     if (pair.fresh == nullptr)
-      (is_available(*pair.old) ? candidates : useless).push_back(&place);
+      (may_be_available(*pair.old) ? candidates : useless).push_back(&place);
     else if (!is_available(*pair.fresh))
       ++surging;
     else

@@ -39,8 +39,12 @@ Result<std::string> AgentCommands::answer(const std::vector<std::string>& words)
 }
 
 Result<std::string> AgentCommands::health() {
-  if (!connection_.is_healthy() || !connection_.client().complete())
-    return fail(Code::kUnavailable, "this agent is not connected to a server");
+  if (!connection_.is_healthy() || !connection_.client().complete()) {
+    const client::Connection now = connection_.client().connection();
+    return fail(Code::kUnavailable,
+                join({"this agent is not connected to a server",
+                      now.is_up && !now.problem.empty() ? " that serves it: " + now.problem : ""}));
+  }
   if (std::string why = missing_pod_range(connection_, state_.layout.node_name); !why.empty())
     return fail(Code::kUnavailable, std::move(why));
   TRY(node_.check_runtime());

@@ -6,6 +6,7 @@
 #include "cluster/startup/node_name.h"
 #include "daemon/agent/cluster_connection.h"
 #include "daemon/agent/foreign_connection.h"
+#include "daemon/agent/former_keys.h"
 
 namespace coracle::daemon {
 
@@ -20,7 +21,9 @@ Result<Input> AgentDaemon::perform(Effect effect) {
     case Effect::kStartServices:
       return start_services();
     case Effect::kReleaseLeadership:
-      return Input::kLeadershipReleased;
+      stop_notice_ = StopNotice::send(node_->agent(), connection_->client(),
+                                      state_.platform.clock(), state_.layout.node_name, *this);
+      return stop_notice_ ? Input::kNone : Input::kLeadershipReleased;
     default:
       ASSERT(effect == Effect::kClose);
       return Input::kClosed;
@@ -73,6 +76,11 @@ Result<Input> AgentDaemon::join_cluster() {
 
 Result<Input> AgentDaemon::finish_enrollment() {
   TRY(enrollment_->record_start());
+  if (const Result<> erased = erase_former_keys(state_.platform.disk(), state_.config.data_dir,
+                                                enrollment_->identity().authority_pem);
+      !erased)
+    LOG(kError, "daemon: cannot erase the former server's keys",
+        kv("error", erased.error().message));
   return use_identity(enrollment_->identity(), enrollment_->saved_ca_bundle());
 }
 

@@ -9,10 +9,11 @@
 #include "daemon/address_monitor.h"
 #include "daemon/agent/agent_commands.h"
 #include "daemon/problem_report.h"
+#include "daemon/stop_notice.h"
 
 namespace coracle::daemon {
 
-class AgentDaemon final : public Role {
+class AgentDaemon final : public Role, StopNotice::Listener {
  public:
   AgentDaemon(Platform& platform, const Config& config, LifecycleInputs& inputs)
       : state_{platform, inputs, config} {}
@@ -33,6 +34,7 @@ class AgentDaemon final : public Role {
   Result<> use_kubeconfig();
   Result<> resolve_layout();
   Result<Input> start_services();
+  void on_stop_announced() override { state_.inputs.post(Input::kLeadershipReleased); }
 
   AgentState state_;
   std::unique_ptr<cluster::AgentEnrollment> enrollment_;  // until the services start
@@ -43,6 +45,7 @@ class AgentDaemon final : public Role {
   std::unique_ptr<ProblemReport> problems_;
   std::unique_ptr<AddressMonitor> address_;
   std::unique_ptr<AgentCommands> commands_;
+  std::unique_ptr<StopNotice> stop_notice_;
 };
 
 }  // namespace coracle::daemon

@@ -18,6 +18,7 @@ Result<> ForeignConnection::read_kubeconfig() {
   options_.mark = {"user-agent", join({"coracle/", kRelease.version})};
   options_.heartbeat = node::kKubeletHeartbeat;
   options_.is_foreign = true;
+  options_.ignores_network_policies = state_.config.ignore_network_policies;
   return {};
 }
 

@@ -19,6 +19,7 @@ apiserver::ServerOptions api_options(const ServerState& state) {
   options.cluster_dns = layout.cluster_dns.text();
   options.server_address = layout.advertised;
   options.pool = state.config.pool();
+  options.listeners = listener_ports(state.options());
   options.balances = state.options().load_balancer == "nodes";
   options.defines_network_attachments = true;
   options.version.platform = join({"linux/", node::architecture()});
@@ -84,6 +85,7 @@ void ControlPlane::start_controllers() {
                         .balances = state_.options().load_balancer == "nodes",
                         .is_agentless = state_.options().disable_agent,
                         .pool = state_.config.pool(),
+                        .listeners = listener_ports(state_.options()),
                         .plan_bytes_max = state_.platform.budget().request_bytes_max / 2};
   leader_ = std::make_unique<LeaderSide>(state_.platform, *state_.store, api_, usages_,
                                          std::move(options));

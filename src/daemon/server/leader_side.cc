@@ -110,6 +110,8 @@ LeaderSide::LeaderSide(cluster::Host machine,
   controllers_.read_zones_from(machine.disk());
   controllers_.read_metrics_from(metrics_);
   controllers_.sign_with(*this);
+  controllers_.reserve(options_.listeners);
+  controllers_.consult(scheduler_);
   controllers_.limit_plan_memory(options_.plan_bytes_max);
   if (!options_.balances) controllers_.leave_load_balancers();
   if (!options_.pool.empty()) controllers_.allocate_from(options_.pool);
@@ -138,6 +140,7 @@ void LeaderSide::stop() {
   store_.unsubscribe(*this);
   poll_->disarm();
   controllers_.stop();
+  first_token_.reset();
   scheduler_.stop();
 }
 
@@ -174,6 +177,7 @@ void LeaderSide::on_turn_end() {
   const bool leads = standing.leading;
   if (leads && !leading_) {
     controllers_.start();
+    first_token_.emplace(own_client_, clock_);
     scheduler_.start();
     published_.clear();
     keeps_endpoints_ = holds_leases_ = false;
@@ -182,6 +186,7 @@ void LeaderSide::on_turn_end() {
   if (!leads && leading_) {
     LOG(kInfo, "daemon: no longer the leader");
     controllers_.stop();
+    first_token_.reset();
     scheduler_.stop();
   }
   leading_ = leads;

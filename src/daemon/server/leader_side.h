@@ -12,6 +12,7 @@
 #include "apiserver/local_client.h"
 #include "base/log_problems.h"
 #include "cluster/host.h"
+#include "cluster/join/first_token_window.h"
 #include "cluster/server_readiness.h"
 #include "controllers/runner.h"
 #include "controllers/usage_metrics.h"
@@ -28,6 +29,7 @@ struct LeaderOptions {
   bool balances = true;       // nodes stand in for load balancers
   bool is_agentless = false;  // it hands leadership to a server that has an agent
   api::AddressPool pool = {};
+  api::ListenerPorts listeners = {};
   size_t plan_bytes_max = SIZE_MAX;
 };
 
@@ -87,6 +89,7 @@ class LeaderSide final : store::StandingListener,
   controllers::UsageMetrics metrics_;
   controllers::Runner controllers_;
   scheduler::Scheduler scheduler_;
+  std::optional<cluster::FirstTokenWindow> first_token_;  // while it leads
   std::unique_ptr<port::Timer> poll_;
   cluster::ServerReadiness readiness_;
   std::string published_;         // the servers as last submitted; empty: to be written again

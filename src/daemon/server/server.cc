@@ -31,8 +31,10 @@ Result<Input> Server::perform(Effect effect) {
           kv("api", state_.layout().local_url));
       return Input::kStarted;
     case Effect::kReleaseLeadership:
-      transfer_ = std::make_unique<LeadershipTransfer>(state_.store->membership(),
-                                                       state_.platform.clock(), state_.inputs);
+      stop_notice_ =
+          StopNotice::send(node_ ? node_->node().agent() : nullptr, control_plane_->client(),
+                           state_.platform.clock(), state_.node_name(), *this);
+      if (!stop_notice_) on_stop_announced();
       return Input::kNone;
     case Effect::kClose:
       close();
@@ -104,8 +106,14 @@ void Server::on_links_changed() {
   monitors_->on_links_changed();
 }
 
+void Server::on_stop_announced() {
+  transfer_ = std::make_unique<LeadershipTransfer>(state_.store->membership(),
+                                                   state_.platform.clock(), state_.inputs);
+}
+
 void Server::close() {
   const BlockingScope blocking(BlockingReason::kShutdown);
+  stop_notice_.reset();
   transfer_.reset();
   api_vip_.reset();
   vip_reporter_.reset();

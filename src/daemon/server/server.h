@@ -11,11 +11,12 @@
 #include "daemon/server/server_commands.h"
 #include "daemon/server/server_monitors.h"
 #include "daemon/server/server_startup.h"
+#include "daemon/stop_notice.h"
 #include "pki/passed_checks.h"
 
 namespace coracle::daemon {
 
-class Server final : public Role {
+class Server final : public Role, StopNotice::Listener {
  public:
   Server(Platform& platform, const Config& config, LifecycleInputs& inputs);
 
@@ -26,6 +27,7 @@ class Server final : public Role {
   Result<> start_services();
   Result<> start_api_and_node();
   Result<> start_operations();
+  void on_stop_announced() override;
   void close();
 
   ServerState state_;
@@ -42,6 +44,7 @@ class Server final : public Role {
   std::unique_ptr<ServerCommands> commands_;
   std::unique_ptr<proxy::VipReporter> vip_reporter_;
   std::unique_ptr<ApiVip> api_vip_;
+  std::unique_ptr<StopNotice> stop_notice_;
   std::unique_ptr<LeadershipTransfer> transfer_;
 };
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "cluster/join/first_token_window.h"
 #include "cluster/startup/admin_kubeconfig.h"
 #include "pki/kubeconfig.h"
 
@@ -56,8 +57,8 @@ Result<> ServerCertificates::start() {
       state_.layout().forwarded};
   // With a token that is agreed on beforehand, all devices of a cluster start with the same
   // options.
-  if (!config.token.empty() && config.join.empty() && is_founder(*state_.store))
-    options.first_token = TRY(pki::parse_join_token(config.token));
+  if (config.join.empty() && is_founder(*state_.store))
+    options.first_tokens = TRY(cluster::first_tokens(config));
   records_ = std::make_unique<cluster::ServerRecords>(context(), std::move(options));
   listener_.joins().await_token_of(records_.get());
   TRY(cluster::write_admin_kubeconfig(state_.platform.disk(), config, kubeconfig_text())

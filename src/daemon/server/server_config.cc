@@ -12,7 +12,6 @@
 #include "control/backup_desk.h"
 #include "daemon/local_node.h"
 #include "daemon/server/api_vip.h"
-#include "pki/join_token.h"
 #include "store/backup/fence.h"
 
 namespace coracle::daemon {
@@ -75,10 +74,8 @@ bool is_founder(store::Store& store) {
   return store.membership().standing().self == kFounder;
 }
 
-Result<> ServerConfig::check_options() {
+Result<> ServerConfig::read_settings() {
   settings_ = TRY(ServerSettings::of(config_));
-  TRY(control::check_backup_options(config_));
-  if (!config_.token.empty() && config_.join.empty()) TRY(pki::parse_join_token(config_.token));
   return {};
 }
 

@@ -28,8 +28,7 @@ class ServerConfig {
  public:
   explicit ServerConfig(Config config) : config_(std::move(config)) {}
 
-  // Invalid options are refused before keys and a store are made, or another server is asked.
-  Result<> check_options();
+  Result<> read_settings();
   // Once the cluster's networks are in options().
   Result<> resolve_layout(Platform& platform);
   // Adds the settings that only a new cluster gets, if `store` is that of one.

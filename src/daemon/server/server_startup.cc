@@ -71,7 +71,7 @@ Result<Input> ServerStartup::perform(Effect effect) {
 
 Result<Input> ServerStartup::inspect() {
   port::Disk& disk = platform_.disk();
-  TRY(state_.config.check_options());
+  TRY(state_.config.read_settings());
   TRY(check_data_directory(config_.data_dir, disk));
   state_.is_first_start = !cluster::has_server_state(disk, config_.data_dir);
   format_ = TRY(cluster::read_data_format(disk, config_.data_dir));

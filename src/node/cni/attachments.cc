@@ -44,6 +44,17 @@ std::string find_attachment_loss(const CniNode& node,
   return {};
 }
 
+std::vector<api::StaticAddress> recorded_addresses(const std::string& record) {
+  std::vector<api::StaticAddress> all;
+  json::Tree tree;
+  if (!tree.parse(record)) return all;
+  for (const json::Node network : tree.root()["networks"]) {
+    for (api::StaticAddress& each : api::static_addresses(network["selection"], network["plugins"]))
+      all.push_back(std::move(each));
+  }
+  return all;
+}
+
 }  // namespace
 
 class Attachments::Job final : public port::Job {
@@ -98,7 +109,9 @@ Attachments::~Attachments() {
 void Attachments::start(Listener& listener) {
   listener_ = &listener;
   for (const std::string& uid : node_.recorded_pods()) {
-    entries_[uid].outcome = node_.disk.read_file(node_.record_path(uid));
+    Entry& entry = entries_[uid];
+    entry.outcome = node_.disk.read_file(node_.record_path(uid));
+    if (*entry.outcome) entry.addresses = recorded_addresses(**entry.outcome);
     if (!listener.has_pod(uid)) detach(uid);
   }
 }
@@ -156,6 +169,21 @@ bool Attachments::is_detaching(const std::string& uid) const {
          (entry.runner || entry.next != Step::kNone);
 }
 
+// The scheduler sees to this too, but not for Pods that name their node or were deleted by force.
+Result<> Attachments::take_addresses(const std::string& uid, Entry& entry) {
+  std::vector<api::StaticAddress> wanted = recorded_addresses(entry.record);
+  for (const auto& [other_uid, other] : entries_) {
+    const auto same =
+        std::ranges::find_first_of(wanted, other.addresses, &api::StaticAddress::collides_with);
+    if (other_uid == uid || same == wanted.end()) continue;
+    entry.addresses.clear();
+    return fail(Code::kConflict, join({"the address ", same->address.text(), " on ", same->link,
+                                       " is held by the Pod with the UID ", other_uid}));
+  }
+  entry.addresses = std::move(wanted);
+  return {};
+}
+
 void Attachments::schedule(Mono at) {
   if (!timer_) timer_ = clock_.timer(*this);
   timer_->arm(at);
@@ -180,6 +208,13 @@ void Attachments::on_alarm(port::Timer&) {
       again = std::min(again.value_or(due), due);
       continue;
     }
+    if (Result<> taken = entry.next == Step::kAdd ? take_addresses(uid, entry) : Result<>();
+        !taken) {
+      entry.next = Step::kNone;
+      entry.outcome = std::move(taken).error();
+      listener_->on_attachment_changed(uid);
+      continue;
+    }
     ++starting;
     entry.started = now;
     entry.runner = node_.host.new_runner();
@@ -193,6 +228,9 @@ void Attachments::on_job_done(const std::string& uid, Result<std::string> outcom
   Entry& entry = entries_[uid];
   entry.runner.reset();
   schedule(clock_.now());
+  if (!entry.is_wanted && entry.next == Step::kNone &&
+      (outcome || entry.failed_deletes + 1 >= kDeletesWithNamespace))
+    entry.addresses.clear();
   if (entry.next != Step::kNone) return;  // A later request has replaced this one.
   if (entry.is_wanted) {
     entry.outcome = std::move(outcome);

@@ -7,8 +7,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "api/client.h"
+#include "api/network/static_addresses.h"
 #include "node/cni/cni_calls.h"
 #include "port/clock.h"
 #include "port/jobs.h"
@@ -53,6 +55,7 @@ class Attachments final : port::Alarm {
     Step next = Step::kNone;
     std::string record;  // for the next ADD
     std::string network_namespace;
+    std::vector<api::StaticAddress> addresses;  // that its interfaces may have
     std::optional<Result<std::string>> outcome;
     int failed_deletes = 0;
     Mono not_before;
@@ -62,6 +65,7 @@ class Attachments final : port::Alarm {
     port::JobHandle job;
   };
 
+  Result<> take_addresses(const std::string& uid, Entry& entry);
   void schedule(Mono at);
   void on_alarm(port::Timer& timer) override;
   void on_job_done(const std::string& uid, Result<std::string> outcome);

@@ -204,7 +204,8 @@ Result<> CriContainerConfig::add_linux(const ProcessUser& user) {
 }
 
 Result<grpc::Writer> CriContainerConfig::security_context(const ProcessUser& user) const {
-  const Confinement confinement = confinement_of(spec_, c_.facts.machine.capabilities);
+  const Confinement confinement =
+      confinement_of(spec_, c_.facts.machine.capabilities, c_.facts.machine.has_secret_cmdline);
   grpc::Writer capabilities;
   for (const std::string_view name : confinement.capabilities)
     capabilities.item(cri::Capability::kAddCapabilities, name);

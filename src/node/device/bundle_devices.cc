@@ -59,6 +59,25 @@ void add_cdi_environment(const ContainerDevices& devices, std::vector<std::strin
   }
 }
 
+// crun before 1.26 makes the root read-only before the hooks run. If the added hook fails, the
+// container does not start.
+bool protect_root_after_hooks(ContainerDevices& devices, const std::string& root) {
+  const auto may_write = [](const auto& hook) {
+    return has_word("prestart createRuntime createContainer", ' ', hook.first);
+  };
+  if (std::ranges::none_of(devices.cdi.hooks, may_write)) return false;
+  json::Tree tree;
+  const json::Node hook = tree.make_object();
+  hook.set("path", "/bin/sh");
+  for (const std::string_view word :
+       {"sh", "-c", R"sh(cd "$1" && exec mount -o remount,bind,ro "$(pwd -P)")sh", "sh",
+        root.c_str()})
+    hook.array("args").append(word);
+  hook.array("env").append("PATH=/usr/sbin:/usr/bin:/sbin:/bin");
+  devices.cdi.hooks.emplace_back("createContainer", json::write(hook));
+  return true;
+}
+
 std::string oci_hooks(const ContainerDevices& devices) {
   std::string text;
   if (devices.cdi.hooks.empty()) return text;

@@ -34,5 +34,7 @@ void add_cdi_environment(const ContainerDevices& devices, std::vector<std::strin
 std::string oci_hooks(const ContainerDevices& devices);  // in JSON; empty if there are none
 // Items of linux.resources.devices.
 void write_device_rules(const std::vector<Device>& files, json::Writer& out);
+// If a hook may write to the root, as NVIDIA's does, this adds a last one that makes it read-only.
+bool protect_root_after_hooks(ContainerDevices& devices, const std::string& root);
 
 }  // namespace coracle::node

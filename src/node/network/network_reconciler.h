@@ -92,4 +92,6 @@ class NetworkReconciler final : port::Alarm, api::Feed {
 // Keeps the first reason, and joins the messages.
 void add_warning(NetworkStatus& status, std::string_view reason, std::string_view message);
 
+inline constexpr const char* kForwardingStateFile = "/forwarding";  // in the run directory
+
 }  // namespace coracle::node

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/network/pod_encryption.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/log_problems.h"
@@ -70,11 +71,11 @@ ReplicaActor::ReplicaActor(Surroundings& node,
       device_queue_(node.ports.queues.create("replica", port::Priority::kNormal)),
       file_system_queue_(node.ports.queues.create("replica-mount", port::Priority::kNormal)) {
   state_.node = node.options.node_name;
-  state_.address = node.node_ip.substr(0, node.node_ip.find(','));
   state_.attachment = read_attachment(node.disk, paths_);
   state_.is_mounted =
       !state_.attachment.session.empty() && is_device_mounted(node.disk, state_.attachment.minor);
   see(node.client.state().get(api::kPersistentVolume, {}, volume));
+  choose_address();
 }
 
 ReplicaActor::~ReplicaActor() {
@@ -100,6 +101,24 @@ void ReplicaActor::see(api::ObjectRef volume) {
 bool ReplicaActor::is_finished() const {
   return !has_steps_ && own() == nullptr && !state_.drbd.exists && users_.empty() &&
          !device_job_.is_pending();
+}
+
+// What goes between the gateways of two Pod ranges passes WireGuard. A Node that is missing changes
+// nothing, so that nothing falls back to clear text.
+void ReplicaActor::choose_address() {
+  const api::State& state = node_.client.state();
+  const api::ObjectRef self = state.get(api::kNode, {}, state_.node);
+  const api::ObjectRef peer = own() != nullptr
+                                  ? state.get(api::kNode, {}, record_->peer_of(state_.node).node)
+                                  : api::ObjectRef();
+  const std::string gateway = node_.options.pod_cidr.primary().nth(1).text();
+  bool is_encrypted = own() != nullptr && own()->address == gateway;
+  if (self && peer) {
+    const std::optional<api::WireGuardRecord> record = api::wireguard_record(*peer);
+    is_encrypted = api::is_encrypting(*self) && api::is_encrypting(*peer) &&
+                   (!record || record->carries_replicas);
+  }
+  state_.address = is_encrypted ? gateway : node_.node_ip.substr(0, node_.node_ip.find(','));
 }
 
 std::optional<port::ReplicationLink> ReplicaActor::link() const {
@@ -195,6 +214,7 @@ void ReplicaActor::list_files() {
 
 void ReplicaActor::observe(std::string_view drbd_status) {
   const Mono now = node_.ports.clock.now();
+  choose_address();
   const ReplicaAttachment& attachment = state_.attachment;
   state_.drbd =
       attachment.session.empty() ? DrbdStatus() : parse_drbd_status(drbd_status, attachment.minor);

@@ -61,6 +61,7 @@ class ReplicaActor final : api::Caller {
   const api::Replica* own() const { return record_ ? record_->on(state_.node) : nullptr; }
   Attempts& attempts(ReplicaStep step) { return attempts_[static_cast<size_t>(step)]; }
   void list_files();
+  void choose_address();
   void observe(std::string_view drbd_status);
   void update_report(const ReplicaPlan& plan);
   void update_access(const ReplicaPlan& plan);

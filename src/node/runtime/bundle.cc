@@ -52,7 +52,7 @@ class Config {
       : b_(bundle),
         out_(text_),
         security_(bundle.container["securityContext"]),
-        confinement_(confinement_of(bundle.container, bundle.capabilities)) {}
+        confinement_(confinement_of(bundle.container, bundle.capabilities, bundle.hides_cmdline)) {}
   std::string write();
 
  private:
@@ -90,7 +90,7 @@ std::string Config::write() {
   out_.key("root");
   out_.begin_object();
   out_.member("path", std::string_view(b_.root));
-  out_.member("readonly", confinement_.read_only_root);
+  out_.member("readonly", confinement_.read_only_root && !b_.hook_protects_root);
   out_.end_object();
   mounts();
   if (!b_.hooks.empty()) {

@@ -36,8 +36,10 @@ struct Bundle {
   std::string seccomp = {};    // of a Localhost profile
   std::string app_armor = {};  // the name of a loaded profile
   std::string root = "rootfs";
-  uint32_t first_host_id = 0;  // of the Pod's user namespace; 0: it has none
-  std::string hooks = {};      // in JSON
+  uint32_t first_host_id = 0;       // of the Pod's user namespace; 0: it has none
+  std::string hooks = {};           // in JSON
+  bool hook_protects_root = false;  // It makes the root read-only in place of the runtime.
+  bool hides_cmdline = false;
 };
 
 std::string oci_config(const Bundle& bundle);

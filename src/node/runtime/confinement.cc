@@ -19,16 +19,19 @@ constexpr std::array<std::string_view, 5> kReadOnlyPaths = {"/proc/bus", "/proc/
 
 }  // namespace
 
-Confinement confinement_of(json::Node container, uint64_t capabilities) {
+Confinement confinement_of(json::Node container, uint64_t capabilities, bool hides_cmdline) {
   const json::Node security = container["securityContext"];
   Confinement confinement{.privileged = security["privileged"].boolean(),
                           .read_only_root = security["readOnlyRootFilesystem"].boolean(),
                           .no_new_privileges = !security["allowPrivilegeEscalation"].boolean(true),
                           .capabilities = container_capabilities(container, capabilities)};
   if (!confinement.privileged && security["procMount"].string() != "Unmasked") {
-    confinement.masked_paths = kMaskedPaths;
+    confinement.masked_paths.assign(kMaskedPaths.begin(), kMaskedPaths.end());
     confinement.read_only_paths = kReadOnlyPaths;
   }
+  if (!confinement.privileged && hides_cmdline)
+    confinement.masked_paths.insert(confinement.masked_paths.end(),
+                                    {"/proc/cmdline", "/proc/bootconfig"});
   return confinement;
 }
 

@@ -16,11 +16,11 @@ struct Confinement {
   bool read_only_root = false;
   bool no_new_privileges = false;
   std::vector<std::string_view> capabilities;  // without "CAP_"
-  std::span<const std::string_view> masked_paths = {};
+  std::vector<std::string_view> masked_paths = {};
   std::span<const std::string_view> read_only_paths = {};
 };
 
 // `capabilities` has a bit for each that the daemon holds.
-Confinement confinement_of(json::Node container, uint64_t capabilities);
+Confinement confinement_of(json::Node container, uint64_t capabilities, bool hides_cmdline);
 
 }  // namespace coracle::node

@@ -335,6 +335,11 @@ Result<> Starter::write_bundle(const std::string& directory, const ProcessUser& 
   std::vector<BindMount> mounts = TRY(binds());
   const int64_t target = TRY(target_pid());
   std::string app_armor = TRY(prepare_app_armor(files_.disk, c_.pod, container, directory, pins_));
+  const std::string root =
+      first_host_id_ > 0 ? stage(directory + "/rootfs", IdMapping::kAlreadyApplied) : "rootfs";
+  const bool hook_protects_root =
+      container["securityContext"]["readOnlyRootFilesystem"].boolean() &&
+      protect_root_after_hooks(devices_, first_host_id_ > 0 ? root : directory + "/rootfs");
   const Bundle bundle{.pod = c_.pod,
                       .container = container,
                       .image = c_.image,
@@ -352,11 +357,11 @@ Result<> Starter::write_bundle(const std::string& directory, const ProcessUser& 
                       .cgroup_features = c_.facts.cgroup_features,
                       .seccomp = c_.seccomp,
                       .app_armor = std::move(app_armor),
-                      .root = first_host_id_ > 0
-                                  ? stage(directory + "/rootfs", IdMapping::kAlreadyApplied)
-                                  : "rootfs",
+                      .root = root,
                       .first_host_id = first_host_id_,
-                      .hooks = oci_hooks(devices_)};
+                      .hooks = oci_hooks(devices_),
+                      .hook_protects_root = hook_protects_root,
+                      .hides_cmdline = c_.facts.machine.has_secret_cmdline};
   const std::string config = oci_config(bundle);
   TRY(charge_container_config(files_.disk, directories().run, c_.record.ns, c_.container.name(),
                               config.size()));

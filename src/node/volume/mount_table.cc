@@ -36,6 +36,18 @@ std::string escaped_as_in_mountinfo(std::string_view path) {
   return escaped;
 }
 
+std::string unescaped_from_mountinfo(std::string_view escaped) {
+  std::string path;
+  for (size_t at = 0; at < escaped.size(); ++at) {
+    const bool is_octal = escaped[at] == '\\' && at + 3 < escaped.size();
+    path += is_octal ? static_cast<char>((escaped[at + 1] & 7) << 6 | (escaped[at + 2] & 7) << 3 |
+                                         (escaped[at + 3] & 7))
+                     : escaped[at];
+    at += is_octal ? 3 : 0;
+  }
+  return path;
+}
+
 // The fields of a line of mountinfo.
 using MountLine = std::vector<std::string_view>;
 enum MountField : uint8_t { kMountDevice = 2, kMountRoot, kMountPoint, kMountOptions, kMountTags };
@@ -58,7 +70,7 @@ struct MountedPath {
   NodeMount nearest;
   std::string device;
   std::string path_on_device;
-  std::string mount_below;
+  std::vector<std::string> mounts_below;
 };
 
 Result<MountedPath> find_in_mount_table(port::Disk& disk, std::string_view path) {
@@ -68,11 +80,12 @@ Result<MountedPath> find_in_mount_table(port::Disk& disk, std::string_view path)
   found.path = escaped_as_in_mountinfo(without_links(*root, path));
   for_each_mount(table, [&found](const MountLine& line) {
     const std::string_view point = line[kMountPoint];
-    if (point.starts_with(found.path + "/")) found.mount_below = point;
+    if (point.starts_with(found.path + "/")) found.mounts_below.emplace_back(point);
     if (point.size() < found.nearest.point.size() || !is_at_or_below(found.path, point)) return;
     found.nearest = {
         std::string(point), std::string(line[kMountOptions]),
-        !line[kMountTags].starts_with("shared:") && !line[kMountTags].starts_with("master:")};
+        !line[kMountTags].starts_with("shared:") && !line[kMountTags].starts_with("master:"),
+        line[kMountRoot] == "/" && !line[kMountDevice].starts_with("0:")};
     found.device = line[kMountDevice];
     found.path_on_device = join({line[kMountRoot] == "/" ? "" : line[kMountRoot],
                                  found.path.substr(point == "/" ? 0 : point.size())});
@@ -81,9 +94,9 @@ Result<MountedPath> find_in_mount_table(port::Disk& disk, std::string_view path)
 }
 
 Result<> check_no_mount_below(const MountedPath& found) {
-  if (found.mount_below.empty()) return {};
-  return fail(Code::kConflict,
-              join({"a file system is mounted at ", found.mount_below, "; unmount it first"}));
+  if (found.mounts_below.empty()) return {};
+  return fail(Code::kConflict, join({"a file system is mounted at ", found.mounts_below.back(),
+                                     "; unmount it first"}));
 }
 
 }  // namespace
@@ -92,6 +105,14 @@ std::optional<NodeMount> mount_of(port::Disk& disk, std::string_view path) {
   Result<MountedPath> found = find_in_mount_table(disk, path);
   if (!found || found->nearest.point.empty()) return std::nullopt;
   return std::move(found->nearest);
+}
+
+Result<std::vector<std::string>> mounts_below(port::Disk& disk, std::string_view path) {
+  const MountedPath found = TRY(find_in_mount_table(disk, path));
+  std::vector<std::string> mounts;
+  for (const std::string_view point : found.mounts_below)
+    mounts.push_back(unescaped_from_mountinfo(point.substr(found.path.size() + 1)));
+  return mounts;
 }
 
 Result<bool> is_mount_point(port::Disk& disk, std::string_view path) {

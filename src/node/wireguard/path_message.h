@@ -7,11 +7,12 @@
 #include <string>
 #include <string_view>
 
+#include "api/ports.h"
 #include "port/wireguard.h"
 
 namespace coracle::node {
 
-inline constexpr uint16_t kPathMessagePort = 10054;
+using api::kPathMessagePort;
 
 // A node's control address, in the reserved range 240.0.0.0/4. Packets to it always use the direct
 // session, so that session can be tested while the Pods' traffic is relayed.

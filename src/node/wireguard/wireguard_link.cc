@@ -109,7 +109,7 @@ Result<> WireGuardLink::on_applied(const AppliedPlan& applied) {
       applied.was_new)
     mesh_.on_sessions_lost();
   mesh_.on_state(context_.clock.now(), applied.state);
-  key_.publish({{}, options_.port, instance_, options_.is_metered});
+  key_.publish({{}, options_.port, instance_, options_.is_metered, true});
   if (!tick_->armed()) tick_->arm(context_.clock.now());
   if (!socket_)
     socket_ =

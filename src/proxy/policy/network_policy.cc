@@ -135,6 +135,10 @@ NetworkPolicy parse_policy(const api::Object& object) {
   return policy;
 }
 
+NetworkPolicy isolating_policy(std::string_view ns) {
+  return {parse_selector({}, ns), std::vector<TrafficRule>(), std::vector<TrafficRule>()};
+}
+
 PolicyPod parse_policy_pod(const api::Object& pod) {
   PolicyPod parsed{std::string(pod.ns()), labels_text(pod)};
   json::Tree tree;

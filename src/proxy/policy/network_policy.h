@@ -67,7 +67,8 @@ struct PolicyPod {
 };
 
 NetworkPolicy parse_policy(const api::Object& object);
-PolicyPod parse_policy_pod(const api::Object& pod);  // whole, or its api::network_view()
+NetworkPolicy isolating_policy(std::string_view ns);  // of all Pods, in both directions
+PolicyPod parse_policy_pod(const api::Object& pod);   // whole, or its api::network_view()
 std::string labels_text(const api::Object& object);
 
 }  // namespace coracle::proxy

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "proxy/policy/policy_enforcer.h"
 
+#include "api/guards.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/limits.h"
@@ -36,10 +37,7 @@ PolicyEnforcer::PolicyEnforcer(const Context& context, EnforcerOptions options)
       retry_(context.clock.timer(*this)) {
   context_.client.subscribe(*this);
   if (&context_.peers != &context_.client) context_.peers.subscribe(*this);
-  api::for_each(context_.client.state(), api::kNetworkPolicy, {},
-                [this](const api::ObjectRef& each) {
-                  policies_[namespaced_name(*each)] = parse_policy(*each);
-                });
+  read_policies();
   context_.clock.at_turn_end(*this);  // also with none: an earlier daemon may have left tables
 }
 
@@ -47,6 +45,32 @@ PolicyEnforcer::~PolicyEnforcer() {
   context_.client.unsubscribe(*this);
   if (&context_.peers != &context_.client) context_.peers.unsubscribe(*this);
   context_.clock.cancel_turn_end(*this);
+}
+
+// A damaged policy might have denied anything in its namespace.
+void PolicyEnforcer::read_policies() {
+  struct Reader final : api::Visitor {
+    explicit Reader(PolicyEnforcer& enforcer) : self(enforcer) {}
+    bool visit(const api::ObjectRef& policy) override {
+      self.policies_[namespaced_name(*policy)] = parse_policy(*policy);
+      return true;
+    }
+    void on_unreadable(std::string_view key) override {
+      const api::StoredName policy = api::parse_storage_key(key);
+      self.damage_ = api::damaged_guard(api::kNetworkPolicy, key).message;
+      self.is_list_known_ = self.is_list_known_ && policy.kind != nullptr;
+      if (policy.kind == nullptr) return;
+      self.damage_ += ". Until then it isolates all Pods of that namespace";
+      self.policies_[{std::string(policy.ns), std::string(policy.name)}] =
+          isolating_policy(policy.ns);
+    }
+    PolicyEnforcer& self;
+  };
+  policies_.clear();
+  damage_.clear();
+  is_list_known_ = true;
+  Reader reader(*this);
+  context_.client.state().list(api::kNetworkPolicy, {}, reader);
 }
 
 void PolicyEnforcer::on_change(const api::Change& change) {
@@ -118,19 +142,19 @@ Result<> PolicyEnforcer::sync() {
   context_.clock.cancel_turn_end(*this);
   retry_->disarm();
   pacer_.pause(kPausePerAddress * static_cast<int64_t>(remote_pods_.members().size()));
-  std::string problem;
+  if (!damage_.empty()) read_policies();
+  std::string problem = damage_;
   Result<> applied = apply(problem).with("cannot apply the NetworkPolicies");
-  if (!applied) {
-    problem = applied.error().message;
-    retry_->arm(context_.clock.now() + kEnforceAgain);
-  }
+  if (!applied) problem = applied.error().message;
+  if (!applied || !damage_.empty()) retry_->arm(context_.clock.now() + kEnforceAgain);
   if (problem != problem_ && !problem.empty())
     LOG(kError, "proxy: NetworkPolicies are not fully in force", kv("error", problem));
   problem_ = std::move(problem);
-  return policies_.empty() ? Result<>() : applied;
+  return policies_.empty() && is_list_known_ ? Result<>() : applied;
 }
 
 Result<> PolicyEnforcer::apply(std::string& warning) {
+  if (!is_list_known_) return fail(Code::kCorrupt, damage_);  // The kernel keeps its rules.
   if (policies_.empty()) {
     has_peers_ = false;
     remote_pods_ = {};
@@ -162,7 +186,7 @@ Result<> PolicyEnforcer::apply(std::string& warning) {
   report(std::move(refused));
   // A kernel without the bridge family still enforces the policies for Pods that do not cheat.
   const Result<> checked = context_.filter.apply(sources);
-  if (!checked) {
+  if (!checked && warning.empty()) {
     warning =
         join({"Pods can forge addresses and bypass NetworkPolicies; the kernel needs "
               "CONFIG_NF_TABLES_BRIDGE: ",

@@ -52,6 +52,7 @@ class PolicyEnforcer final : api::Feed, api::Visitor, port::TurnEnd, port::Alarm
   void on_turn_end() override;
   bool visit(const api::ObjectRef& pod) override;
   void on_alarm(port::Timer&) override { static_cast<void>(sync()); }
+  void read_policies();
   bool load_peers(size_t bytes);  // False: more than so many remain to be read.
   bool take_peer(const api::Object& object, bool is_gone);
   Result<> apply(std::string& warning);
@@ -60,6 +61,8 @@ class PolicyEnforcer final : api::Feed, api::Visitor, port::TurnEnd, port::Alarm
   Context context_;
   const EnforcerOptions options_;
   std::map<NamespacedName, NetworkPolicy> policies_;
+  std::string damage_;         // names a policy that cannot be read
+  bool is_list_known_ = true;  // The names of all policies are known.
   RemotePods remote_pods_;
   std::map<std::string, std::string> namespaces_;
   bool has_peers_ = false;                    // the two above follow changes

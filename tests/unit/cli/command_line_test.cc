@@ -34,7 +34,8 @@ struct CommandLineTest : ::testing::Test {
   int run(const std::vector<std::string>& arguments) {
     ::testing::internal::CaptureStdout();
     ::testing::internal::CaptureStderr();
-    const int code = run_command_line(arguments, environment, report_options);
+    const int code = run_command_line(arguments, environment,
+                                      {report_options, [](const Config&) { return Result<>(); }});
     errors = ::testing::internal::GetCapturedStderr();
     output = ::testing::internal::GetCapturedStdout();
     return code;

@@ -16,6 +16,7 @@ TEST(RemoteCommands, TheTableHasEachFormThatTakesANode) {
     if ((verb.options & kDeviceCommand) == 0 || verb.name == "support-bundle") continue;
     for (const Form& form : verb.forms) {
       const std::string name = api::RemoteCommand{verb.name, form.subcommand, {}}.name();
+      if (name == "node-retire") continue;  // It runs on the client, and calls others.
       EXPECT_EQ(api::find_remote_command(name) == nullptr, form.is_local) << name;
     }
   }

@@ -140,7 +140,10 @@ TEST_F(StartupTest, ANameThatWasReadAsANumberStays) {
 }
 
 TEST_F(StartupTest, TheRoleComesFromTheOptionOrTheData) {
-  EXPECT_EQ(start(""), "server");
+  EXPECT_EQ(start("# no options"), "server");
+  for (const std::string& unsaved :
+       {std::string(), std::string("\xEF\xBB\xBF\r\n"), std::string(99, '\0')})
+    EXPECT_TRUE(start(unsaved).starts_with("/boot/coracle.yaml is empty"));
   EXPECT_EQ(start("role: agent"), "agent");
   EXPECT_EQ(start("role: worker"), "role: invalid value \"worker\": expected server or agent");
   EXPECT_TRUE(start("role: agent", "server").starts_with("the role is agent, but the command"));

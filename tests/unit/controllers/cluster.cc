@@ -44,7 +44,7 @@ api::ObjectRef Cluster::get(const api::Kind& kind,
 
 bool Cluster::show(const api::ObjectRef& object, api::Visitor& visitor) const {
   if (!unreadable.contains(std::string(object->name()))) return visitor.visit(object);
-  visitor.on_unreadable();
+  visitor.on_unreadable(object->key());
   return true;
 }
 

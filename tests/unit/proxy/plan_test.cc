@@ -21,7 +21,8 @@ std::vector<port::VirtualService> plan(const char* service_text,
     trees.push_back(std::make_unique<json::Tree>());
     slices.push_back(trees.back()->parse(text).value());
   }
-  return plan_service(service, slices, {"here", "east"});
+  const Ip own[] = {*parse_ip("192.0.2.9"), *parse_ip("2001:db8::9")};
+  return plan_service(service, slices, {"here", "east", own});
 }
 
 TEST(PlanService, MatchesPortsByNameAndProtocolAndSortsBackends) {
@@ -103,7 +104,7 @@ TEST(PlanService, ServesNodePortsAndOutsideAddresses) {
   EXPECT_FALSE(planned[0].masquerade);
   EXPECT_EQ(planned[1].at.address.text(), "192.0.2.2");
   EXPECT_EQ(planned[2].at.address.text(), "192.0.2.1");
-  EXPECT_EQ(planned[3].at.address.text(), "0.0.0.0");
+  EXPECT_EQ(planned[3].at.address.text(), "192.0.2.9");  // and at no other address of the node
   EXPECT_EQ(planned[3].at.port, 30080);
   for (size_t i = 1; i < 4; ++i) {
     EXPECT_TRUE(planned[i].masquerade);
@@ -129,9 +130,9 @@ TEST(PlanService, ServesEachFamilyByItsOwnEndpoints) {
     text += "\n";
   }
   EXPECT_EQ(text,
-            "fd43::7 fd42:0:0:1::9\n2001:db8::2\n2001:db8::1\n::\n"
+            "fd43::7 fd42:0:0:1::9\n2001:db8::2\n2001:db8::1\n2001:db8::9\n"
             "10.43.0.7 10.42.0.9 10.42.1.9\n192.0.2.2 10.42.0.9\n192.0.2.1 10.42.0.9\n"
-            "0.0.0.0 10.42.0.9\n127.0.0.1 10.42.0.9 10.42.1.9\n");
+            "192.0.2.9 10.42.0.9\n127.0.0.1 10.42.0.9 10.42.1.9\n");
   EXPECT_EQ(planned[3].at.port, 30080);
 }
 
@@ -260,8 +261,8 @@ std::string balanced(std::string_view metadata, std::string_view spec, std::stri
   return text;
 }
 
-TEST(PlanService, ALoadBalancerThatListsThisNodeIsAtAllItsAddresses) {
-  EXPECT_EQ(balanced("", "", "192.0.2.1"), "192.0.2.1;0.0.0.0;");
+TEST(PlanService, ALoadBalancerIsOnlyAtTheAddressesOfItsStatus) {
+  EXPECT_EQ(balanced("", "", "192.0.2.1"), "192.0.2.1;");
   EXPECT_EQ(balanced("", "", "192.0.2.2"), "192.0.2.2;");
   EXPECT_EQ(balanced("", R"("loadBalancerClass":"other/lb",)", "192.0.2.1"), "192.0.2.1;");
 }
@@ -272,7 +273,7 @@ TEST(PlanService, SourceRangesRestrictOnlyTheLoadBalancer) {
           "",
           R"("loadBalancerSourceRanges":[" 10.1.2.3/16","fd00::/8"],"externalIPs":["192.0.2.8"],)",
           "192.0.2.1"),
-      "192.0.2.1 from 10.1.0.0/16;0.0.0.0 from 10.1.0.0/16;192.0.2.8;");
+      "192.0.2.1 from 10.1.0.0/16;192.0.2.8;");
   EXPECT_EQ(balanced("", R"("loadBalancerSourceRanges":["fd00::/8"],)", "192.0.2.2"),
             "192.0.2.2 from;");
   EXPECT_EQ(balanced("", R"("loadBalancerSourceRanges":["10.0.0.0/8","0.0.0.0/0"],)", "192.0.2.2"),

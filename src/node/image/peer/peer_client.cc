@@ -45,7 +45,8 @@ std::optional<ImagePeer> reachable_peer(json::Node node, const port::NetworkStat
     if (is_neighbour || (!peer && !api::is_behind_nat(node)))
       peer = ImagePeer{std::string(node["metadata"]["name"].string()),
                        {address->text(), api::kAgentPort},
-                       is_neighbour};
+                       is_neighbour,
+                       api::TagAuthority::of(node)};
     if (is_neighbour) break;
   }
   return peer;

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "api/pod/shared_images.h"
 #include "http/blocking_client.h"
 #include "json/tree.h"
 #include "node/image/source.h"
@@ -18,6 +19,7 @@ struct ImagePeer {
   std::string name;
   port::Endpoint endpoint;
   bool is_neighbour = false;  // on a link of this node, so not behind the uplink
+  api::TagAuthority tags = {};
 };
 
 struct PeerAccess {

@@ -66,6 +66,8 @@ PeerFetch::PeerFetch(port::Disk& disk,
     });
   };
   order_by(reference);
+  const auto may_offer = [&](const ImagePeer& peer) { return peer.tags.may_offer(reference); };
+  if (access.peers.size() > kPeersAskedMax) std::ranges::stable_partition(access.peers, may_offer);
   access.peers.resize(std::min(access.peers.size(), kPeersAskedMax));
   order_by(access.own_name);
   for (ImagePeer& peer : access.peers)
@@ -88,6 +90,13 @@ std::optional<ResolvedImage> PeerFetch::resolve(const std::vector<std::string>& 
         return !loaded && !has_string(known.offer.grant_keys, key);
       });
       if (keys.empty()) continue;
+      if (!known.peer.tags.may_offer(reference_)) {
+        LOG(kWarn,
+            "node: an agent has this tag, but only a server's image or one from `coracle image "
+            "load --node` is used",
+            kv("image", reference_), kv("node", known.peer.name));
+        continue;
+      }
       Result<ResolvedImage> image = request_config(known, keys);
       if (image && !signers.empty()) image = request_signatures(known, std::move(*image), signers);
       if (image) return std::move(*image);
@@ -164,6 +173,8 @@ Result<ResolvedImage> PeerFetch::request_config(const KnownPeer& known,
   image.id = digest_of(image.config);
   if (!known.offer.is_loaded && image.id != known.offer.pulled_id)
     return fail(Code::kConflict, "its tag has moved meanwhile");
+  if (!known.peer.tags.vouches_for(reference_, image.id))
+    return fail(Code::kForbidden, "it is not the image that an administrator has loaded there");
   const RootFileSystem root = TRY(parse_root_file_system(image.config));
   // What a node of the same platform has accepted suits this one, whatever the config says.
   if (known.offer.platform != platform_.text() && !config_platform_rank(platform_, root.platform))

@@ -167,7 +167,7 @@ TEST_F(Ip6LinksTest, KernelWithoutItServesIPv4) {
   ::waitpid(child, &status, 0);
   EXPECT_EQ(status, 0);
   EXPECT_TRUE(run_shell("ip addr show dev cni-test | grep -q 10.42.0.1"));
-  EXPECT_EQ(*read_sysctl("ipv4/ip_forward"), "1");
+  EXPECT_EQ(*read_sysctl("ipv4/conf/cni-test/forwarding"), "1");
 }
 
 }  // namespace

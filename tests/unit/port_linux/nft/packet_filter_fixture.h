@@ -44,6 +44,7 @@ class PacketFilterTest : public FamilyTest {
   void SetUp() override {
     HostTest::SetUp();
     if (IsSkipped()) return;
+    ASSERT_TRUE(run_shell("echo 1 > /proc/sys/net/ipv4/ip_forward"));  // see forwarding_test.cc
     ASSERT_TRUE(links_.ensure_bridge("cni-test", {cidr("10.42.0.1/24")}));
     ruleset_.service_cidr = cidr("10.43.0.0/16");
     ruleset_.pod_cidr = cidr("10.42.0.0/16");

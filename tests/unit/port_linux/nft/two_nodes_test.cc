@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <map>
 
+#include "port/linux/netlink/sysctl.h"
 #include "tests/unit/port_linux/nft/packet_filter_fixture.h"
 
 namespace coracle::port_linux {
@@ -17,6 +18,7 @@ class TwoNodesTest : public PacketFilterTest {
     {
       auto visit = NetworkVisit::enter(other_);
       ASSERT_TRUE(visit);
+      ASSERT_TRUE(set_sysctl("ipv4/ip_forward", "1"));
       ASSERT_TRUE(links_.ensure_bridge("cni-test", {cidr("10.42.7.1/24")}));
       ASSERT_TRUE(links_.connect_pod({port::network_namespace_of(pod),
                                       "cor-0",

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What `kubectl drain --ignore-daemonsets --delete-emptydir-data` does.
+#include <functional>
+
+#include "base/bytes.h"
+#include "cli/cli.h"
+#include "cli/pause.h"
+#include "cli/retire/retirement.h"
+#include "cli/volume/claim.h"
+
+namespace coracle::cli {
+namespace {
+
+constexpr Duration kDrainPoll = milliseconds(500);
+
+std::string_view controller_kind(json::Node pod) {
+  for (const json::Node owner : pod["metadata"]["ownerReferences"]) {
+    if (owner["controller"].boolean()) return owner["kind"].string();
+  }
+  return {};
+}
+
+std::string pod_name(json::Node pod) {
+  return join({pod["metadata"]["namespace"].string(), "/", object_name(pod)});
+}
+
+// Those that have not ended, and do not belong to the device itself.
+Result<> for_each_movable_pod(const Retirement& retirement,
+                              const std::function<Result<>(json::Node)>& visit) {
+  const std::string selector = "spec.nodeName=" + retirement.name;
+  std::string next;
+  do {
+    const std::string text = TRY(retirement.api.session().get(
+        "/api/v1/pods", join({"limit=50&fieldSelector=", http::percent_encode(selector),
+                              "&continue=", http::percent_encode(next)})));
+    json::Tree tree;
+    const json::Node page = TRY(tree.parse(text));
+    for (const json::Node pod : page["items"]) {
+      if (!has_word("Succeeded Failed", ' ', pod["status"]["phase"].string("Pending")) &&
+          controller_kind(pod) != "DaemonSet" && controller_kind(pod) != "Node")
+        TRY(visit(pod));
+    }
+    next = page["metadata"]["continue"].string();
+  } while (!next.empty());
+  return {};
+}
+
+Result<> evict(const Retirement& retirement, json::Node pod) {
+  ApiSession& session = retirement.api.session();
+  const std::string path = join(
+      {"/api/v1/namespaces/", pod["metadata"]["namespace"].string(), "/pods/", object_name(pod)});
+  json::Tree tree;
+  const json::Node eviction = tree.make_object();
+  eviction.set("apiVersion", "policy/v1");
+  eviction.set("kind", "Eviction");
+  eviction.object("metadata").set("name", object_name(pod));
+  eviction.object("deleteOptions").object("preconditions").set("uid", pod["metadata"]["uid"]);
+  if (!retirement.config.disable_eviction) return retirement.api.post(path + "/eviction", eviction);
+  http::Request deletion = session.new_request("DELETE", path);
+  deletion.body = json::write(eviction["deleteOptions"]);
+  TRY(session.ask(std::move(deletion)));
+  return {};
+}
+
+}  // namespace
+
+Result<> check_pods(const Retirement& retirement) {
+  if (retirement.config.force || !retirement.is_up) return {};
+  std::string pods;
+  TRY(for_each_movable_pod(retirement, [&](json::Node pod) -> Result<> {
+    if (controller_kind(pod).empty() && !pod["metadata"]["deletionTimestamp"])
+      pods += "\n  " + pod_name(pod);
+    return {};
+  }));
+  if (pods.empty()) return {};
+  return refused({"no controller would replace these Pods of ", retirement.name, ":", pods,
+                  "\nDelete them, or add --force."});
+}
+
+Result<> drain(const Retirement& retirement) {
+  VolumeApi& api = retirement.api;
+  json::Tree cordon;
+  cordon.make_object().object("spec").set("unschedulable", true);
+  TRY(api.patch(retirement.node_path(), cordon.root()));
+  if (!retirement.is_up) return {};  // Its Pods go with its Node.
+  std::string reported;
+  for (const Mono start = api.machine().clock().now();; pause(api.machine(), kDrainPoll)) {
+    std::string obstacle;
+    bool is_refused = false;
+    TRY(for_each_movable_pod(retirement, [&](json::Node pod) -> Result<> {
+      if (obstacle.empty()) obstacle = join({"the Pod ", pod_name(pod), " has not ended"});
+      const Result<> evicted =
+          pod["metadata"]["deletionTimestamp"] ? Result<>() : evict(retirement, pod);
+      if (evicted || api.session().status() == 404 || api.session().status() == 409) return {};
+      if (api.session().status() == 403) return evicted;
+      obstacle = join({"the Pod ", pod_name(pod), " is not evicted: ", evicted.error().message});
+      is_refused = true;
+      return {};
+    }));
+    if (obstacle.empty()) return {};
+    if (is_refused && std::exchange(reported, obstacle) != obstacle)
+      print_error(join({"waiting: ", obstacle, "\n"}));
+    if (!retirement.is_overdue(start)) continue;
+    return refused({obstacle, "\nNothing was erased, and the node stays cordoned. Run the command ",
+                    "again",
+                    is_refused ? "; --disable-eviction ignores disruption budgets." : "."});
+  }
+}
+
+}  // namespace coracle::cli

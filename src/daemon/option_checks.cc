@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "daemon/option_checks.h"
+
+#include "cluster/join/first_token_window.h"
+#include "cluster/network_files.h"
+#include "config/device_settings.h"
+#include "config/image_settings.h"
+#include "config/layout.h"
+#include "config/memory_budget.h"
+#include "config/pod_settings.h"
+#include "control/backup_schedule.h"
+#include "control/stop_control.h"
+#include "daemon/daemon_commands.h"
+#include "daemon/node_network.h"
+#include "daemon/server/api_vip.h"
+#include "daemon/server/server_config.h"
+#include "node/cri/runtime_choice.h"
+#include "port/linux/disk.h"
+#include "port/linux/machine.h"
+
+namespace coracle::daemon {
+namespace {
+
+Result<> check_node_options(const Config& config, port::Disk& disk) {
+  node::AgentOptions options;
+  TRY(apply_image_settings(config, options));
+  TRY(apply_pod_settings(config, disk, options));
+  TRY(device_options(config));
+  TRY(node::parse_runtime_endpoint(config.container_runtime_endpoint));
+  return {};
+}
+
+Result<> check_server_options(const Config& config) {
+  TRY(ServerSettings::of(config));
+  TRY(control::check_backup_options(config));
+  if (config.join.empty()) TRY(cluster::first_tokens(config));
+  return {};
+}
+
+}  // namespace
+
+Result<> check_options(const Config& config) {
+  port_linux::RealDisk disk;
+  TRY(parse_log_level(config.log_level));
+  TRY(control::parse_shutdown_grace_period(config.shutdown_grace_period));
+  TRY(memory_budget_bytes(config, disk));
+  TRY(check_image_settings(disk, config));
+  TRY(check_network_options(config));
+  const bool is_server = config.role == "server";
+  if (!is_server || !config.disable_agent) TRY(check_node_options(config, disk));
+  return is_server ? check_server_options(config) : Result<>();
+}
+
+Result<> check_configuration(const Config& given) {
+  TRY(check_options(given));
+  port_linux::Machine machine;
+  Config config = given;
+  TRY(cluster::load_networks(machine.disk(), config));
+  const Layout layout = TRY(make_layout(config, machine.disk(), machine.links()));
+  if (config.role == "server") TRY(read_address_pool(config, &layout));
+  return {};
+}
+
+}  // namespace coracle::daemon

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Before it exits, a daemon tells the cluster that its Pods go on without it. Otherwise its silence
+// would count as a failure, and Pods with fast failover would start a second time elsewhere.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "api/client.h"
+#include "node/agent.h"
+#include "port/clock.h"
+
+namespace coracle::daemon {
+
+class StopNotice final : api::Feed, port::Alarm {
+ public:
+  class Listener {
+   public:
+    virtual void on_stop_announced() = 0;  // or after three seconds without an answer
+
+   protected:
+    ~Listener() = default;
+  };
+
+  // Null if there is nothing to announce. `agent` may be null.
+  static std::unique_ptr<StopNotice> send(node::Agent* agent,
+                                          api::Client& client,
+                                          port::Clock& clock,
+                                          std::string node_name,
+                                          Listener& listener);
+  StopNotice(api::Client& client, port::Clock& clock, std::string node_name, Listener& listener);
+  ~StopNotice() { client_.unsubscribe(*this); }
+  StopNotice(const StopNotice&) = delete;
+  StopNotice& operator=(const StopNotice&) = delete;
+
+ private:
+  void on_change(const api::Change& change) override;
+  void on_alarm(port::Timer&) override { listener_.on_stop_announced(); }
+
+  api::Client& client_;
+  port::Clock& clock_;
+  const std::string node_name_;
+  Listener& listener_;
+  const std::unique_ptr<port::Timer> timer_ = clock_.timer(*this);
+};
+
+}  // namespace coracle::daemon

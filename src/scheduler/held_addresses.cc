@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "scheduler/held_addresses.h"
+
+#include <algorithm>
+
+#include "api/network/static_addresses.h"
+#include "base/bytes.h"
+
+namespace coracle::scheduler {
+namespace {
+
+// A Pod that is being deleted from a silent node never ends by itself, and its node is most likely
+// off.
+bool may_hold_addresses(const BoardNode& node, const Shape::Count& count) {
+  const auto is_unreachable = [](const Taint& taint) {
+    return taint.key == "node.kubernetes.io/unreachable";
+  };
+  return count.live() > 0 || std::ranges::none_of(node.offer.taints, is_unreachable);
+}
+
+// A DaemonSet asks for the same address on every node, so each of them has a network of its own.
+bool is_of_daemon_set(const Shape& shape) {
+  return shape.controller.starts_with("DaemonSet/");
+}
+
+}  // namespace
+
+HeldAddresses::HeldAddresses(const Board& board, const Shape& pod) {
+  const std::vector<api::StaticAddress> wanted =
+      api::static_addresses(*board.state(), pod.networks);
+  if (wanted.empty()) return;
+  for (const auto& [key, other] : board.shapes()) {
+    if (!other->networks || other->counts.empty()) continue;
+    const std::vector<api::StaticAddress> held =
+        api::static_addresses(*board.state(), other->networks);
+    const auto same = std::ranges::find_first_of(wanted, held, &api::StaticAddress::collides_with);
+    if (same == wanted.end()) continue;
+    const bool is_per_node = same->is_per_node || is_of_daemon_set(pod) || is_of_daemon_set(*other);
+    for (const auto& [id, count] : other->counts) {
+      if (!may_hold_addresses(board.node_by_id(id), count)) continue;
+      nodes_.insert(id);
+      is_everywhere_ = is_everywhere_ || !is_per_node;
+      if (description_.empty())
+        description_ = join({"A Pod on ", board.node_by_id(id).offer.name, " holds the address ",
+                             same->address.text(), " on ", same->link,
+                             ". Give its Deployment the strategy Recreate; or, if each node has "
+                             "its own such network, annotate the definition with ",
+                             api::kPerNodeNetworkAnnotation, "=true."});
+    }
+  }
+}
+
+}  // namespace coracle::scheduler
