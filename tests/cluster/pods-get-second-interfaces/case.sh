@@ -40,6 +40,15 @@ lacks "a plugin's default route" "$(kn exec fixed -- ip -6 route)" "via 2001:db8
 equal "NetworkDegraded" "$(grep -c degraded "$WORK/h6/log" || true)" 0
 contains "beside DHCP's router" "$(kn exec leased -- ip route get 203.0.113.1)" "dev $(either eth0 net1)"  # eth0 may have no IPv4
 
+echo 'a static address has one holder'
+kn create -f - <<< '{apiVersion: v1, kind: Pod, metadata: {name: twin, annotations: {k8s.v1.cni.cncf.io/networks: "[{\"name\": \"fixed\", \"ips\": [\"192.0.2.10/24\"]}]"}},
+  spec: {containers: [{name: main, image: "coracle.local/demo:1"}]}}'
+eventually 20 has_event twin FailedScheduling
+attached_pod bound-twin h6 '[{"name": "fixed", "ips": ["192.0.2.10/24"]}]'
+eventually 20 has_event bound-twin 192.0.2.10
+equal "the holder" "$(pod_at 192.0.2.10)" fixed
+kn delete pod twin bound-twin
+
 echo 'who may write, read and use a definition'
 kn create rolebinding tenant --clusterrole admin --user tenant
 refuses Forbidden kn --as tenant annotate net-attach-def inner a=b

@@ -32,3 +32,19 @@ sed -i 's/"env"/"intelRdt": {}, &/' "$CDI/run/lens.json"
 end_container camera
 eventually 60 pod_says camera intelRdt
 kd delete pod camera
+
+echo 'a hook may write to a root that is read-only for the container'
+write_cdi_specs
+cat > "$CDI/link" << 'END'
+#!/usr/bin/python3
+import json, os, sys
+bundle = json.load(sys.stdin)["bundle"]
+with open(os.path.join(bundle, "config.json")) as config:
+    os.symlink("libcamera.so", os.path.join(bundle, json.load(config)["root"]["path"], "etc/camera"))
+END
+chmod +x "$CDI/link"
+sed -i "s|^  hooks:|&\n  - {hookName: createContainer, path: $CDI/link}|" "$CDI/etc/camera.yaml"
+cdi_pod | sed 's/^    command:/    securityContext: {readOnlyRootFilesystem: true, runAsUser: 0}\n&/' | kd create -f -
+eventually_equal 60 libcamera.so kd exec camera -- readlink /etc/camera
+refuses Read-only kd exec camera -- touch /etc/more
+kd delete pod camera

@@ -32,16 +32,28 @@ deploy local 'coracle.io/failover: fast' 'volumes: [{name: v, persistentVolumeCl
 deploy named '' 'nodeName: h6'
 deploy plain '' ''
 deploy tolerant '' 'tolerations: [{operator: Exists, effect: NoExecute}]'
-eventually_equal 20 'fast local named plain tolerant' running_on 6
+deploy shy '' 'affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {run: rival}}}]}}'
+eventually_equal 20 'fast local named plain shy tolerant' running_on 6
 k uncordon h7
+kn run rival --image none --image-pull-policy Never --overrides '{"spec": {"nodeName": "h7"}}'
 
-staying=$(uids local,named,tolerant)
+staying=$(uids local,named,shy,tolerant)
 host 6 "$CORACLE" stop --data-dir "$WORK/h6/data" --pid-file "$WORK/h6/coracle.pid" --cgroup-parent "$CGROUP_PARENT-h6"
 eventually_equal 20 'fast plain' running_on 7
 eventually_equal 30 Unknown node_condition 6 Ready
 start_agent 6
-eventually_equal 20 'local named tolerant' running_on 6
-equal "the Pods that cannot or must not move" "$(uids local,named,tolerant)" "$staying"
+eventually_equal 20 'local named shy tolerant' running_on 6
+equal "the Pods that cannot or must not move" "$(uids local,named,shy,tolerant)" "$staying"
+kn delete deployment shy --cascade=foreground
+kn delete pod rival
+
+staying=$(uids fast)
+stop_daemon 7
+sleep 16  # Fast failover takes 12 s.
+equal "the Pod of a daemon that was stopped" "$(uids fast)" "$staying"
+start_agent 7
+has_resumed() { [ -z "$(k get node h7 -o 'jsonpath={.metadata.annotations.coracle\.io/daemon-stopped}')" ]; }
+eventually 20 has_resumed
 
 staying=$(uids plain)
 crash 7

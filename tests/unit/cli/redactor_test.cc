@@ -17,6 +17,13 @@ TEST(Redactor, FindsValuesThatAreCutQuotedOrOverlapping) {
             R"(<REDACTED> "REDACTED" REDACTED... true abcdefg)");
 }
 
+TEST(Redactor, FindsShortSecretsAsWholeWords) {
+  Redactor redactor;
+  json::Tree tree;
+  redactor.remove_values("secrets", *tree.parse(R"({"data":{"pin":"NDcxMQo="}})"));
+  EXPECT_EQ(redactor.scrub("pin=4711, not 47110"), "pin=REDACTED, not 47110");
+}
+
 TEST(Redactor, RecognizesCredentialsThatNoObjectHas) {
   EXPECT_EQ(
       Redactor().scrub("GET https://me:p@ss@example.com/a?sig=1 token=abcdef.0123456789abcdef\n"

@@ -22,6 +22,7 @@ struct Outside : port::DatagramEvents {
     answer.authoritative = false;
     answer.answers.push_back(address_record(*parse_ip4("192.0.2.80"), 60));
     std::string reply = encode_answer(parsed.query, answer, 512);
+    if (truncates) mark_truncated(reply);
     if (forges) reply[1] ^= 1;
     if (delays) return held.emplace_back(reply, from), void();
     static_cast<void>(socket->send(reply, from));
@@ -32,6 +33,7 @@ struct Outside : port::DatagramEvents {
   int asked = 0;
   bool silent = false;
   bool forges = false;
+  bool truncates = false;
 };
 
 struct Resolver : port::DatagramEvents, port::StreamEvents {
@@ -128,6 +130,12 @@ TEST_F(DnsServerTest, AnswersForTheClusterAndAsksOthersForTheRest) {
 
 TEST_F(DnsServerTest, AliasesToOutsideAreAnsweredWhole) {
   EXPECT_EQ(ask("away.shop.svc.cluster.local"), "0 CNAME example.org. A 192.0.2.80");
+}
+
+TEST_F(DnsServerTest, AliasesToOutsideKeepTheTruncationFlag) {
+  outside_.truncates = true;
+  ask("away.shop.svc.cluster.local");
+  EXPECT_TRUE(is_truncated(asker_.heard));
 }
 
 TEST_F(DnsServerTest, AnswersOverStreamsManyAtOnce) {

@@ -47,6 +47,11 @@ std::string next_times(const TimeZone& zone, const char* schedule, const char* f
   return times;
 }
 
+TEST(CronSchedule, AHugeStepSelectsOnlyTheFirstValue) {
+  EXPECT_EQ(next_times(TimeZone(), "5/18446744073709551615 * * * *", "2030-01-01T00:00:00Z", 2),
+            "01-01T00:05 01-01T01:05");
+}
+
 TEST_F(ZoneFiles, SchedulesSkipAndRepeatHoursAsTheClocksDo) {
   const TimeZone berlin = read("Europe/Berlin");
   if (!known_) GTEST_SKIP() << "skipped: no time zones on this machine";

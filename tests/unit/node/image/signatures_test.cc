@@ -107,6 +107,15 @@ TEST_F(SignaturesTest, OnlyASignatureOfThisImageCounts) {
   EXPECT_EQ(run(), "running");
 }
 
+TEST_F(SignaturesTest, ASignatureOnALaterPageOfTheReferrersIsFound) {
+  require_signatures();
+  attach(statement(app_), sign(statement(app_)));
+  const std::string first = "/v2/library/app/referrers/" + digest_of(app_.manifest);
+  registry_.files[first + "-2"] = std::exchange(registry_.files[first], R"({"manifests":[]})");
+  registry_.next_pages[first] = first + "-2?n=1";
+  EXPECT_EQ(run(), "running") << message_;
+}
+
 TEST_F(SignaturesTest, APresentImageGetsItsSignaturesAndKeepsItsTag) {
   EXPECT_EQ(run(), "running");
   require_signatures();

@@ -41,10 +41,11 @@ class FakeRegistry final : public port_sim::SocketPeer {
     return std::unique_ptr<port::Socket>(std::make_unique<Connection>(*this));
   }
 
-  std::map<std::string, std::string> files;  // by path
-  std::string required_login;                // "user:password"; empty: anyone may pull
-  std::string forced_response;               // answers every request if it is set
-  bool compresses = false;                   // every body, with Content-Encoding
+  std::map<std::string, std::string> files;       // by path
+  std::map<std::string, std::string> next_pages;  // the Link header of a path
+  std::string required_login;                     // "user:password"; empty: anyone may pull
+  std::string forced_response;                    // answers every request if it is set
+  bool compresses = false;                        // every body, with Content-Encoding
   bool is_down = false;
   bool times_out = false;
   uint64_t down_after_bytes = UINT64_MAX;
@@ -93,6 +94,7 @@ class FakeRegistry final : public port_sim::SocketPeer {
     if (found == files.end()) return "HTTP/1.1 404 No\r\nContent-Length: 0\r\n\r\n";
     std::string_view body = found->second;
     std::string head = "HTTP/1.1 200 OK\r\nDocker-Content-Digest: " + digest_of(body);
+    if (next_pages.contains(path)) head += "\r\nLink: <" + next_pages[path] + ">; rel=\"next\"";
     const std::string compressed = compresses ? gzip(found->second) : "";
     if (compresses) {
       head += "\r\nContent-Encoding: gzip";
