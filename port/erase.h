@@ -24,13 +24,18 @@ inline Result<> overwrite_file(Tree& tree, const std::string& path) {
   return file->sync();
 }
 
-// A full copy-on-write file system cannot overwrite, and the file must go all the same.
+// The file is renamed first, so that a power cut leaves no zeros under its name. A full
+// copy-on-write file system cannot overwrite, and the file must go all the same.
 inline Result<> erase_file(Disk& disk, const std::string& path) {
   const size_t slash = path.rfind('/');
   const std::string directory = path.substr(0, slash + 1);
-  static_cast<void>(overwrite_file(*TRY(disk.tree(directory)), path.substr(slash + 1)));
-  TRY(disk.remove(path));
-  return disk.sync_directory(directory);
+  const std::string doomed = path + ".erasing";
+  if (!disk.stat(path) && !disk.stat(doomed)) return disk.remove(path);
+  if (disk.rename(path, doomed)) TRY(disk.sync_directory(directory));
+  if (const Result<std::unique_ptr<Tree>> tree = disk.tree(directory))
+    static_cast<void>(overwrite_file(**tree, doomed.substr(slash + 1)));
+  TRY(disk.remove(doomed));
+  return disk.remove(path);
 }
 
 }  // namespace coracle::port

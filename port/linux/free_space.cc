@@ -56,8 +56,9 @@ class ReleasedReserve {
 Result<> discard_free_space(const std::string& directory) {
   const Fd fd = TRY(open_synced(directory));
   fstrim_range range{0, UINT64_MAX, 0};
-  if (::ioctl(fd.get(), static_cast<int>(FITRIM), &range) != 0) return os_error(errno, "discard");
-  return {};
+  if (::ioctl(fd.get(), static_cast<int>(FITRIM), &range) == 0) return {};
+  if (errno == EOPNOTSUPP || errno == ENOTTY) return fail(Code::kIo, "it cannot discard blocks");
+  return os_error(errno, "discard");
 }
 
 // Files without a name vanish by themselves, also after a power cut. A file system that reports

@@ -159,6 +159,7 @@ int run_command_line(std::span<const std::string> given,
   if (lost != 0)
     code = fail(Code::kIo, join({"cannot write to standard output: ", std::strerror(lost)}));
   if (code) return *code;
+  static_cast<void>(std::fflush(stdout));  // so that the error is the last line
   print_error(join({"coracle ", verb->name, ": ", code.error().message, "\n"}));
   return code.error().code == Code::kBadRequest ? 2 : 1;
 }

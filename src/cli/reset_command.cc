@@ -9,6 +9,7 @@
 #include "cli/reset/device_reset.h"
 #include "cli/reset/reset_report.h"
 #include "cluster/startup/node_name.h"
+#include "config/option_values.h"
 #include "control/control.h"
 #include "json/tree.h"
 #include "port/linux/machine.h"
@@ -84,7 +85,10 @@ Result<int> begin_retirement(const Config& config, port_linux::Machine& machine)
                               {"member", "remove", standing.name}));
     }
   }
-  TRY(DeviceReset(machine.disk(), config).begin(ResetScope::kEverything));
+  // The cluster knows no claim on this device. If the disk disagrees, one of the two is wrong.
+  DeviceReset reset(machine.disk(), config);
+  const bool keeps_claims = !config.force && reset.has_claim_directories();
+  TRY(reset.begin(keeps_claims ? ResetScope::kAllButClaims : ResetScope::kEverything));
   port::SpawnOptions spawn;
   spawn.arguments = {"/proc/self/exe", "reset", "--retirement=" + config.retirement};
   for (char** variable = environ; *variable != nullptr; ++variable)
@@ -105,7 +109,11 @@ Result<int> run_reset(const Arguments& arguments) {
       !listed && listed.error().code != Code::kNotFound)
     return listed.error();
   if (!reset.has_data()) {
-    TRY(run_stop(arguments));
+    if (port_linux::pid_file_owner(config.pid_file) ||
+        (is_given(config, "data-dir") && !disk.stat(config.data_dir)))
+      return fail(Code::kNotFound,
+                  join({config.data_dir,
+                        " holds no data of Coracle; give --data-dir as the daemon has it"}));
     print(join({config.data_dir, " holds no data of Coracle, so nothing was erased\n"}));
     return 0;
   }

@@ -19,8 +19,12 @@ namespace {
 constexpr Duration kStepPoll = milliseconds(500);
 constexpr Duration kElectionPatience = seconds(30);
 
+// Of the Node: the ID of the last reset that was asked for, which a repeated command looks up.
+constexpr std::string_view kRetirementAnnotation = "coracle.io/retirement";
+
 struct ResetResult {
-  bool is_done = false;
+  enum State : uint8_t { kNotBegun, kIncomplete, kWithoutDiscard, kDone };
+  State state = kNotBegun;
   std::string details;  // lines: what remains, or why it is not done
 };
 
@@ -29,11 +33,21 @@ void report_step(std::string_view text) {
   static_cast<void>(std::fflush(stdout));
 }
 
-bool has_record(ApiSession& session, std::string_view type, const std::string& name) {
-  return session
-      .get(join({"/api/v1/namespaces/", api::kRecordNamespace, "/configmaps/",
-                 api::record_name(type, name)}))
-      .has_value();
+// Empty if there is none.
+std::string record_text(ApiSession& session, std::string_view type, const std::string& name) {
+  const Result<std::string> text =
+      session.get(join({"/api/v1/namespaces/", api::kRecordNamespace, "/configmaps/",
+                        api::record_name(type, name)}));
+  json::Tree tree;
+  return text && tree.parse(*text) ? std::string(tree.root()["data"][api::kRecordKey].string())
+                                   : "";
+}
+
+api::NodeRecord node_record(const Retirement& retirement) {
+  json::Tree tree;
+  const Result<json::Node> record =
+      tree.parse(record_text(retirement.api.session(), "node", retirement.name));
+  return record ? api::read_node_record(*record) : api::NodeRecord();
 }
 
 // The cluster elects a leader after a server has left, and refuses writes meanwhile.
@@ -51,8 +65,9 @@ auto with_retries(const Retirement& retirement, Step step) {
 // A server first removes itself. The stream may end with its daemon, so that proves nothing.
 Result<> request_reset(const Retirement& retirement, const std::string& id) {
   port_linux::Machine& machine = retirement.api.machine();
-  CommandCall call(machine, retirement.api.session(),
-                   {retirement.name, "reset", {"--retirement=" + id}});
+  CommandRequest request{retirement.name, "reset", {"--retirement=" + id}};
+  if (retirement.config.force) request.arguments.emplace_back("--force=true");
+  CommandCall call(machine, retirement.api.session(), request);
   while (!call.is_over())
     machine.run();
   if (!call.has_started()) return call.exit_status().error();
@@ -69,16 +84,32 @@ Result<> remove_member(Retirement& retirement) {
   return {};
 }
 
+std::optional<ResetResult> reported_reset(const Retirement& retirement, std::string_view id) {
+  Document event;
+  if (id.empty() || !retirement.api.get(reset_event_path(http::percent_encode(id)), event))
+    return std::nullopt;
+  const std::string_view reason = event.root["reason"].string();
+  std::string details(event.root["message"].string());
+  return ResetResult{reason == kResetDoneReason        ? ResetResult::kDone
+                     : reason == kResetUnclearedReason ? ResetResult::kWithoutDiscard
+                                                       : ResetResult::kIncomplete,
+                     take_terminal_text(details, true)};
+}
+
 ResetResult await_reset(const Retirement& retirement, const std::string& id) {
   port_linux::Machine& machine = retirement.api.machine();
   for (const Mono start = machine.clock().now(); !retirement.is_overdue(start);
        pause(machine, kStepPoll)) {
-    Document event;
-    if (!retirement.api.get(reset_event_path(id), event)) continue;
-    std::string details(event.root["message"].string());
-    return {event.root["reason"].string() == kResetDoneReason, take_terminal_text(details, true)};
+    if (std::optional<ResetResult> result = reported_reset(retirement, id)) return *result;
   }
-  return {false, "it has begun, but has not reported the end; a large disk may need more time"};
+  return {ResetResult::kIncomplete,
+          "it has not reported the end of its reset; a large disk may need more time"};
+}
+
+Result<> record_reset_id(const Retirement& retirement, std::string_view id) {
+  json::Tree patch;
+  patch.make_object().object("metadata").object("annotations").set(kRetirementAnnotation, id);
+  return retirement.api.patch(retirement.node_path(), patch.root());
 }
 
 Result<> delete_node(const Retirement& retirement) {
@@ -89,21 +120,32 @@ Result<> delete_node(const Retirement& retirement) {
 }
 
 void print_outcome(const std::string& name, bool was_server, const ResetResult& reset) {
-  if (reset.is_done)
-    print(
-        join({name, " is retired and reset.", reset.details.empty() ? "" : " Not erased:", "\n"}));
-  else
-    print(join({name, " is retired, but it is not known to be reset:\n"}));
+  const bool is_reset = reset.state >= ResetResult::kWithoutDiscard;
+  print(name + (!is_reset               ? " is retired, but it is not known to be reset:\n"
+                : reset.details.empty() ? " is retired and reset.\n"
+                                        : " is retired and reset. Not erased:\n"));
   for (const std::string_view line : split(reset.details, '\n')) {
     if (!line.empty()) print(join({"  ", line, "\n"}));
   }
-  if (reset.is_done) return print("The CA need not be rotated.\n");
-  print(was_server ? "Its disk may still hold the CA's keys, all Secrets, backups, and its claims. "
-                   : "Its disk may still hold the Secrets of its Pods, and its claims. ");
-  print("Its Pods may still run. Run `coracle reset` on the device.\n");
-  print(was_server ? "If you cannot, or others may have read its disk, run `coracle certificate "
-                     "rotate-ca` and `coracle secrets rotate`, and change the Secrets' values.\n"
+  if (reset.state == ResetResult::kDone) return print("The CA need not be rotated.\n");
+  print(was_server ? "Its disk may still hold the CA's keys and all Secrets. "
+                   : "Its disk may still hold the Secrets of its Pods. ");
+  print(
+      reset.state == ResetResult::kNotBegun
+          ? "It keeps its claims, and its Pods may still run. Run `coracle reset` on the device.\n"
+      : is_reset ? "Overwrite or destroy that disk.\n"
+                 : "On the device, run `coracle reset` and erase what is named above.\n");
+  print(was_server ? "If you cannot, change the Secrets' values, and run `coracle certificate "
+                     "rotate-ca` unless you have done so since it left.\n"
                    : "If you cannot, change those Secrets. The CA need not be rotated.\n");
+}
+
+// Its advice about the CA is for those who do not know whether the device is reset.
+void print_revocation(std::string_view text) {
+  for (const std::string_view line : split(text, '\n')) {
+    if (!line.empty() && line.find("rotate-ca") == std::string_view::npos)
+      print(join({line, "\n"}));
+  }
 }
 
 Result<> inspect(Retirement& retirement) {
@@ -112,12 +154,37 @@ Result<> inspect(Retirement& retirement) {
       !found && session.status() != 404)
     return found;
   TRY(check_quorum(retirement));
-  if (!retirement.node.root && !retirement.is_member &&
-      !has_record(session, "node", retirement.name))
+  const api::NodeRecord record = node_record(retirement);
+  if (!retirement.node.root && !retirement.is_member && record.name.empty() &&
+      record_text(session, api::kAdminCertificatesRecord, retirement.name).empty())
     return fail(Code::kNotFound, join({"node \"", retirement.name, "\" not found"}));
+  if (record.is_revoked() && !retirement.is_member) retirement.is_up = false;
   TRY(check_own_certificate(session, retirement.name));
   TRY(check_claims(retirement));
   return check_pods(retirement);
+}
+
+Result<ResetResult> remove_and_reset(Retirement& retirement) {
+  char random[8];
+  retirement.api.machine().random().fill(random, sizeof random);
+  const std::string id = hex({random, sizeof random});
+  const bool is_member = retirement.is_member;
+  const Result<> requested = request_reset(retirement, id);
+  if (!requested && requested.error().code == Code::kForbidden) return requested.error();
+  if (requested && retirement.node.root)
+    TRY(with_retries(retirement, [&] { return record_reset_id(retirement, id); }));
+  if (is_member) {
+    TRY(with_retries(retirement, [&] { return remove_member(retirement); }));
+    report_step(retirement.name + " is no longer a member");
+  }
+  if (!requested) {
+    const json::Node earlier =
+        retirement.node.root["metadata"]["annotations"][kRetirementAnnotation];
+    return reported_reset(retirement, earlier.string())
+        .value_or(ResetResult{ResetResult::kNotBegun, requested.error().message});
+  }
+  report_step(retirement.name + " is resetting itself");
+  return await_reset(retirement, id);
 }
 
 }  // namespace
@@ -134,34 +201,32 @@ Result<int> run_retire(const Arguments& arguments) {
       TRY(cluster::parse_ttl(config.timeout.empty() ? "5m" : config.timeout).with("timeout"))};
   const std::string& name = retirement.name;
   TRY(inspect(retirement));
-  const bool is_member = retirement.is_member;
+  const bool is_known = retirement.node.root || retirement.is_member;
+  if (!is_known && node_record(retirement).is_revoked()) {
+    print(name + " has already left the cluster, and its credentials are revoked.\n");
+    return 0;
+  }
   const bool was_server =
-      is_member || api::TagAuthority::of(retirement.node.root).is_server ||
-      (!retirement.node.root && has_record(*session, api::kAdminCertificatesRecord, name));
+      retirement.is_member || api::TagAuthority::of(retirement.node.root).is_server ||
+      (!is_known && !record_text(*session, api::kAdminCertificatesRecord, name).empty());
   if (retirement.node.root) {
     TRY(drain(retirement));
-    report_step(name + (retirement.is_up ? " is drained" : " is not ready, and is cordoned"));
-    TRY(check_claims(retirement));  // Draining takes time.
-    TRY(check_quorum(retirement));
+    report_step(name + (retirement.is_up ? " is drained" : " does not answer, and is cordoned"));
   }
-  char random[8];
-  machine.random().fill(random, sizeof random);
-  const std::string id = hex({random, sizeof random});
-  const Result<> requested = request_reset(retirement, id);
-  if (!requested && requested.error().code == Code::kForbidden) return requested.error();
-  if (is_member) {
-    TRY(with_retries(retirement, [&] { return remove_member(retirement); }));
-    report_step(name + " is no longer a member");
-  }
-  if (requested) report_step(name + " is resetting itself");
-  const ResetResult reset =
-      requested ? await_reset(retirement, id) : ResetResult{false, requested.error().message};
-  print(TRY(with_retries(retirement, [&] {
+  const std::string given_up = TRY(check_claims(retirement));  // Draining takes time.
+  TRY(check_quorum(retirement));
+  const ResetResult reset = TRY(remove_and_reset(retirement));
+  print_revocation(TRY(with_retries(retirement, [&] {
     return command_output(machine, *session, {"", "node-revoke", {name, "--force=true"}});
   })));
   TRY(with_retries(retirement, [&] { return delete_node(retirement); }));
+  if (!given_up.empty()) {
+    print(join({"These claims have lost their data:", given_up,
+                "\nTheir Pods stay Pending until you delete each claim, or fill it on another node "
+                "with `coracle backup restore CLAIM --to NODE --force`.\n"}));
+  }
   print_outcome(name, was_server, reset);
-  return 0;
+  return reset.state == ResetResult::kIncomplete ? 1 : 0;
 }
 
 }  // namespace coracle::cli

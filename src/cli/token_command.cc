@@ -52,6 +52,12 @@ std::string state_of(const cluster::BootstrapToken& token, Wall now) {
   return "valid";
 }
 
+std::string server_window(const cluster::BootstrapToken& token) {
+  if (!token.server_minutes || token.role != "server") return {};
+  return join({" (for servers only for ", std::to_string((*token.server_minutes + 59) / 60),
+               " more hours)"});
+}
+
 void print_tokens_json(json::Node secrets, Wall now) {
   json::Tree tree;
   const json::Node items = tree.make_object().array("items");
@@ -91,7 +97,7 @@ Result<> list(const Config& config, port_linux::Machine& machine, ApiSession& se
     print(control::cell(token.id, 9) + control::cell(token.role, 9) +
           control::cell(token.uses ? std::to_string(*token.uses) : "any", 12) +
           control::cell(token.expires ? rfc3339(*token.expires) : "never", 23) +
-          state_of(token, now) + "\n");
+          state_of(token, now) + server_window(token) + "\n");
   }
   return {};
 }

@@ -146,7 +146,9 @@ Result<std::string> ServerRecords::revise(json::Node record) {
     return fail(Code::kUnavailable, "kube-system does not exist yet");
   if (task_ == Task::kNames) return names_text();
   if (task_ == Task::kAdminList) return admin_list_text(record);
-  return token_stored_ ? join({R"({"id":")", options_.first_tokens.back().id, R"("})"}) : "";
+  return token_stored_ ? join({R"({"id":")", options_.first_tokens.back().id, R"(","node":")",
+                               options_.node_name, R"("})"})
+                       : "";
 }
 
 void ServerRecords::on_updated(Result<> outcome) {

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/join/bootstrap_token.h"
+#include "cluster/node_identity.h"
 #include "cluster/server_records.h"
 #include "control/table.h"
 #include "json/tree.h"
@@ -140,12 +141,21 @@ Result<std::string> CredentialHandler::Command::revoke_node(api::NodeRecord node
   size_t left = 0;
   for (const api::ObjectRef& secret : cluster::list_token_secrets(context_.store)) {
     node.refused_tokens += join({secret->uid(), " "});
-    const bool joined_with = secret->name() == cluster::token_secret_name(node.token);
-    if (joined_with) doomed_tokens_.emplace_back(secret->name());
-    left += joined_with ? 0 : 1;
+    const std::string id(secret->name().substr(cluster::token_secret_name("").size()));
+    json::Tree tree;
+    const json::Node origin = api::parse_record(
+        context_.store.get(api::kConfigMap, api::kRecordNamespace, api::record_name("token", id)),
+        tree);
+    if (id != node.token && origin["node"].string() != subject_) {
+      ++left;
+      continue;
+    }
+    doomed_tokens_.emplace_back(secret->name());
+    text_ +=
+        join({"token ", id,
+              id == node.token ? ", which it joined with," : ", which it was started with,",
+              " is revoked too; other devices that have yet to join with it need a new one\n"});
   }
-  if (!doomed_tokens_.empty())
-    text_ += join({"token ", node.token, ", which it joined with, is revoked too\n"});
   if (left > 0)
     text_ +=
         "other join tokens exist; revoke any that were stored on the device (`coracle token "
@@ -155,11 +165,17 @@ Result<std::string> CredentialHandler::Command::revoke_node(api::NodeRecord node
       context_.store.get(api::kConfigMap, api::kRecordNamespace,
                          api::record_name(api::kAdminCertificatesRecord, subject_));
   admin_certificates_ = api::read_user_record(api::parse_record(listed, tree)).certificates;
-  if (!admin_certificates_.empty()) {
+  const bool was_server = cluster::is_known_server(context_.store, members, subject_);
+  if (!admin_certificates_.empty())
+    text_ += "its admin.kubeconfig is revoked too\n";
+  else if (was_server)
     text_ +=
-        "its admin.kubeconfig is revoked too; unless the device is reset, only `coracle "
-        "certificate rotate-ca` makes the CA's key on its disk useless\n";
-  }
+        "its admin.kubeconfig is unknown and still valid; `coracle credential revoke admin` ends "
+        "it\n";
+  if (was_server || !admin_certificates_.empty())
+    text_ +=
+        "unless the device is reset, its disk has the CA's key; run `coracle certificate "
+        "rotate-ca`\n";
   return node.text();
 }
 
@@ -312,7 +328,8 @@ CredentialHandler::~CredentialHandler() = default;
 
 bool CredentialHandler::take(uint64_t token, const std::vector<std::string>& words) {
   constexpr std::string_view kCommands =
-      "node revoke,credential add,credential list,credential revoke,certificate begin,certificate "
+      "node revoke,credential add,credential list,credential revoke,certificate "
+      "begin,certificate "
       "finish,certificate status";
   if (words.size() == 5 &&
       (asks_for_json(words, "credential list") || asks_for_json(words, "certificate status"))) {

@@ -172,7 +172,7 @@ std::string MemberDesk::standing() const {
   if (now.removed)
     return join(
         {"this server was removed from the cluster (member ", std::to_string(now.self),
-         "); to rejoin, save its claims' data, empty its data directory and start it with --join "
+         "); to rejoin, run `coracle reset --keep-claims` and start it with --join "
          "and --token; to "
          "keep the device as an agent, run `coracle agent --join SERVER --token TOKEN` instead\n"});
   std::string progress = now.leader == raft::kNobody ? "" : ", up to date";

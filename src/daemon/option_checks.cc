@@ -30,7 +30,11 @@ Result<> check_node_options(const Config& config, port::Disk& disk) {
   return {};
 }
 
-Result<> check_server_options(const Config& config) {
+Result<> check_server_options(const Config& config, port::Disk& disk) {
+  if (const auto stat = disk.stat(config.write_kubeconfig);
+      stat && stat->type == port::FileType::kDirectory)
+    return fail(Code::kBadRequest,
+                join({"write-kubeconfig: ", config.write_kubeconfig, " is not a regular file"}));
   TRY(ServerSettings::of(config));
   TRY(control::check_backup_options(config));
   if (config.join.empty()) TRY(cluster::first_tokens(config));
@@ -48,7 +52,7 @@ Result<> check_options(const Config& config) {
   TRY(check_network_options(config));
   const bool is_server = config.role == "server";
   if (!is_server || !config.disable_agent) TRY(check_node_options(config, disk));
-  return is_server ? check_server_options(config) : Result<>();
+  return is_server ? check_server_options(config, disk) : Result<>();
 }
 
 Result<> check_configuration(const Config& given) {

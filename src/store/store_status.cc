@@ -63,7 +63,7 @@ void StoreStatus::on_superseded(uint64_t later_cluster) {
 Error StoreStatus::removal() const {
   const std::string remedy = superseded_by_ != 0
                                  ? join({"move ", parts_.options.directory, " away"})
-                                 : "save its claims' data, empty its data directory";
+                                 : "run `coracle reset --keep-claims`";
   return fail(Code::kUnavailable,
               join({"this server (member ", std::to_string(parts_.identity.member),
                     ") was removed from the cluster; to rejoin, ", remedy,

@@ -34,7 +34,7 @@ constexpr RemoteCommand kRemoteCommands[] = {
     {"certificate", "rotate-ca", "finish force"},
     {"secrets", "rotate", ""},
     {"secrets", "export", ""},  // Only a quorum knows that the client was not revoked.
-    {"reset", "", "retirement", Trait::kCleansUp},  // only for `coracle node retire`
+    {"reset", "", "retirement force", Trait::kCleansUp},  // only for `coracle node retire`
     {"node", "revoke", "force", 0, 1},
     {"node", "prepare-reboot", "wait timeout", Trait::kPerDevice},
     {"node", "cancel-reboot", "", Trait::kPerDevice, 1},

@@ -4,6 +4,7 @@
 #include <span>
 
 #include "api/cron.h"
+#include "api/guards.h"
 #include "api/kinds/cells.h"
 #include "api/manifest/manifest_file.h"
 #include "api/network/listeners.h"
@@ -49,7 +50,7 @@ constexpr std::string_view kImmortal[] = {"default", "kube-system", "kube-public
 // plugin/pkg/admission/namespace/lifecycle
 Result<> namespace_lifecycle(Parts& parts, Request& request) {
   if (!request.kind->namespaced) return {};
-  const api::ObjectRef ns = parts.store.get(api::kNamespace, {}, request.ns);
+  const api::ObjectRef ns = TRY(api::find_guard(parts.store, api::kNamespace, {}, request.ns));
   if (!ns) {
     request.about = About{"", "namespaces", request.ns};
     return not_found("namespaces", request.ns);

@@ -28,6 +28,10 @@ std::vector<std::string> entries(port::Disk& disk, const std::string& directory)
   return names ? std::move(*names) : std::vector<std::string>();
 }
 
+bool is_claim_directory(std::string_view name) {
+  return name != ".coracle" && name != "lost+found";
+}
+
 bool is_ours(std::string_view entry) {
   return entry.starts_with(kMarkerPrefix) ||
          std::ranges::any_of(
@@ -53,15 +57,26 @@ std::optional<ResetScope> DeviceReset::begun() const {
 
 bool DeviceReset::has_data() const {
   const std::string& directory = config_.data_dir;
-  return begun() || cluster::has_server_state(disk_, directory) ||
-         cluster::has_agent_state(disk_, directory) || disk_.stat(directory + "/format.json") ||
-         disk_.stat(directory + "/images/images.json") || disk_.stat(directory + "/joining.key");
+  const Result<std::string> format = disk_.read_file(directory + "/format.json");
+  json::Tree tree;
+  const bool has_format =
+      format && tree.parse(*format) && tree.root()["checksum"] && tree.root()["release"];
+  return begun() || has_format || cluster::has_server_state(disk_, directory) ||
+         cluster::has_agent_state(disk_, directory) ||
+         std::ranges::any_of(
+             std::initializer_list<const char*>{"/pki/secrets.key", "/former-server/store",
+                                                "/images/images.json", "/joining.key"},
+             [&](const char* name) { return disk_.stat(directory + name).has_value(); });
+}
+
+bool DeviceReset::has_claim_directories() const {
+  return std::ranges::any_of(entries(disk_, config_.data_dir + "/storage"), is_claim_directory);
 }
 
 std::vector<std::string> DeviceReset::claim_names() const {
   std::set<std::string> names;
   for (const std::string& volume : entries(disk_, config_.data_dir + "/storage")) {
-    if (volume == ".coracle" || volume == "lost+found") continue;
+    if (!is_claim_directory(volume)) continue;
     const Result<std::string> text = disk_.read_file(join({config_.data_dir, "/claims/", volume}));
     json::Tree tree;
     const json::Node owner = text && tree.parse(*text) ? tree.root() : json::Node();
@@ -94,18 +109,24 @@ Result<ResetOutcome> DeviceReset::finish() {
   const auto keep_first_error = [&](Result<> step) {
     if (erased) erased = std::move(step);
   };
-  keep_first_error(cluster::remove_admin_kubeconfig(disk_, config_));
+  keep_first_error(cluster::remove_admin_kubeconfig(disk_, config_, config_.data_dir));
+  for (const std::string& entry : entries(disk_, config_.data_dir)) {
+    if (node::is_named_entry(cluster::kFormerServerFiles, entry))
+      keep_first_error(
+          cluster::remove_admin_kubeconfig(disk_, config_, join({config_.data_dir, "/", entry})));
+  }
   for (const std::string_view names :
        {cluster::kNodeSecretFiles, cluster::kServerFiles, cluster::kFormerServerFiles})
     keep_first_error(eraser.shred(names));
   outcome.has_keys_left = !eraser.skipped().empty();
+  keep_first_error(eraser.shred_backups());
   keep_first_error(eraser.remove(cluster::kNodeFiles));
   if (scope == ResetScope::kEverything) keep_first_error(eraser.remove(cluster::kClaimFiles));
   keep_first_error(erase_run_directory());
   TRY(std::move(erased).with("the reset is unfinished; run the command again"));
   outcome.remains = eraser.skipped();
   if (scope == ResetScope::kAllButClaims && !claim_names().empty())
-    outcome.remains.push_back("the claims in " + config_.data_dir);
+    outcome.remains.push_back(join({"the claims in ", config_.data_dir, "/storage and replicas"}));
   note_users_files(outcome);
   TRY(disk_.sync_file_system(config_.data_dir));
   clear_free_space(outcome);
@@ -131,6 +152,7 @@ void DeviceReset::clear_free_space(ResetOutcome& outcome) {
     cleared = port_linux::overwrite_free_space(config_.data_dir);
   }
   if (cleared) return;
+  outcome.is_free_space_cleared = false;
   outcome.remains.push_back(
       join({"deleted files may be recovered from the free space of the disk of ", config_.data_dir,
             " (", cleared.error().message, ")"}));
@@ -151,7 +173,7 @@ void DeviceReset::note_users_files(ResetOutcome& outcome) {
     const bool is_secret = option.name.ends_with("token") || option.name.ends_with("secret-key") ||
                            option.name == "token-file";
     if (is_secret && is_given(config_, option.name))
-      outcome.remains.push_back(join({"the option ", option.name, " in the configuration"}));
+      outcome.remains.push_back(join({"the option ", option.name, ", wherever you have set it"}));
   }
 }
 

@@ -17,14 +17,16 @@ enum class ResetScope : uint8_t { kEverything, kAllButClaims };
 struct ResetOutcome {
   std::vector<std::string> remains;  // a line for each thing that was not erased
   bool has_keys_left = false;        // in a mount, or behind a link
+  bool is_free_space_cleared = true;
 };
 
 class DeviceReset {
  public:
   DeviceReset(port::Disk& disk, const Config& config) : disk_(disk), config_(config) {}
 
-  bool has_data() const;  // False for a directory that no daemon has used.
-  std::vector<std::string> claim_names() const;
+  bool has_data() const;                         // False for a directory that no daemon has used.
+  std::vector<std::string> claim_names() const;  // also of replicas and kept data
+  bool has_claim_directories() const;
   std::optional<ResetScope> begun() const;
 
   Result<> begin(ResetScope scope);

@@ -58,7 +58,9 @@ Result<> ResetReport::send(const Result<ResetOutcome>& outcome) const {
   event.object("involvedObject").set("kind", "Node");
   event.object("involvedObject").set("name", node_);
   event.set("type", is_done ? "Normal" : "Warning");
-  event.set("reason", is_done ? kResetDoneReason : "DeviceResetIncomplete");
+  event.set("reason", !is_done                         ? "DeviceResetIncomplete"
+                      : outcome->is_free_space_cleared ? kResetDoneReason
+                                                       : kResetUnclearedReason);
   event.set("message", message);
   port_linux::Machine machine;
   Result<> sent = fail(Code::kUnavailable, "no server is known");

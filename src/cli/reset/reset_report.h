@@ -13,6 +13,7 @@
 namespace coracle::cli {
 
 inline constexpr std::string_view kResetDoneReason = "DeviceReset";
+inline constexpr std::string_view kResetUnclearedReason = "DeviceResetWithoutDiscard";
 std::string reset_event_path(std::string_view retirement);
 
 class ResetReport {

@@ -12,6 +12,7 @@ namespace coracle::cli {
 namespace {
 
 constexpr Duration kDrainPoll = milliseconds(500);
+constexpr Duration kMentionWaitAfter = seconds(10);
 
 std::string_view controller_kind(json::Node pod) {
   for (const json::Node owner : pod["metadata"]["ownerReferences"]) {
@@ -77,14 +78,16 @@ Result<> check_pods(const Retirement& retirement) {
                   "\nDelete them, or add --force."});
 }
 
-Result<> drain(const Retirement& retirement) {
+Result<> drain(Retirement& retirement) {
   VolumeApi& api = retirement.api;
   json::Tree cordon;
   cordon.make_object().object("spec").set("unschedulable", true);
   TRY(api.patch(retirement.node_path(), cordon.root()));
-  if (!retirement.is_up) return {};  // Its Pods go with its Node.
   std::string reported;
   for (const Mono start = api.machine().clock().now();; pause(api.machine(), kDrainPoll)) {
+    if (Document node; api.get(retirement.node_path(), node))
+      retirement.is_up = retirement.is_up && is_node_ready(node.root);
+    if (!retirement.is_up) return {};  // Its Pods go with its Node.
     std::string obstacle;
     bool is_refused = false;
     TRY(for_each_movable_pod(retirement, [&](json::Node pod) -> Result<> {
@@ -98,7 +101,8 @@ Result<> drain(const Retirement& retirement) {
       return {};
     }));
     if (obstacle.empty()) return {};
-    if (is_refused && std::exchange(reported, obstacle) != obstacle)
+    const bool is_slow = api.machine().clock().now() - start > kMentionWaitAfter;
+    if ((is_refused || is_slow) && std::exchange(reported, obstacle) != obstacle)
       print_error(join({"waiting: ", obstacle, "\n"}));
     if (!retirement.is_overdue(start)) continue;
     return refused({obstacle, "\nNothing was erased, and the node stays cordoned. Run the command ",

@@ -27,12 +27,13 @@ struct Retirement {
 
 // retirement_checks.cc. These change nothing. The first also fills in is_member and is_up.
 Result<> check_quorum(Retirement& retirement);
-Result<> check_claims(const Retirement& retirement);
+// Returns the claims that --force gives up, a line for each.
+Result<std::string> check_claims(const Retirement& retirement);
 // Refuses if the kubeconfig in use is a copy of that server's, which is revoked with it.
 Result<> check_own_certificate(ApiSession& session, const std::string& name);
 
 // drain.cc. The first refuses Pods that nothing would replace.
 Result<> check_pods(const Retirement& retirement);
-Result<> drain(const Retirement& retirement);
+Result<> drain(Retirement& retirement);  // It clears is_up if the node fails meanwhile.
 
 }  // namespace coracle::cli

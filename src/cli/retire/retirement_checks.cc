@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/credential_records.h"
 #include "base/bytes.h"
+#include "cli/printable.h"
 #include "cli/remote/command_call.h"
 #include "cli/retire/retirement.h"
 #include "cli/volume/claim.h"
@@ -31,8 +32,8 @@ bool has_only_copy(const Retirement& retirement, json::Node volume) {
 // That of an ephemeral volume goes with its Pod.
 bool is_wanted(VolumeApi& api, json::Node volume) {
   const json::Node claim = volume["spec"]["claimRef"];
-  if (!claim) return false;
   if (volume["spec"]["persistentVolumeReclaimPolicy"].string() != "Delete") return true;
+  if (!claim) return false;
   Document found;
   const Result<> read = api.get(join({"/api/v1/namespaces/", claim["namespace"].string(),
                                       "/persistentvolumeclaims/", claim["name"].string()}),
@@ -85,18 +86,30 @@ Result<> check_quorum(Retirement& retirement) {
                   "such as https://", other_address, ":6443"});
 }
 
-Result<> check_claims(const Retirement& retirement) {
-  if (retirement.config.force) return {};
+Result<std::string> check_claims(const Retirement& retirement) {
+  VolumeApi& api = retirement.api;
   std::string claims;
-  for (Document page; TRY(retirement.api.next_page("/api/v1/persistentvolumes", page));) {
+  for (Document page; TRY(api.next_page("/api/v1/persistentvolumes", page));) {
     for (const json::Node volume : page.root["items"]) {
-      if (!has_only_copy(retirement, volume) || !is_wanted(retirement.api, volume)) continue;
+      if (!has_only_copy(retirement, volume) || !is_wanted(api, volume)) continue;
       const json::Node claim = volume["spec"]["claimRef"];
-      claims += join({"\n  ", claim["namespace"].string(), "/", claim["name"].string(),
+      claims += join({"\n  ", claim["namespace"].string("the volume "), claim ? "/" : "",
+                      claim["name"].string(object_name(volume)),
                       api::replication_of(volume) ? " (its other replica is not up to date)" : ""});
     }
   }
-  if (claims.empty()) return {};
+  // Data that never expire are those which the store has lost. A node that does not answer keeps
+  // them by itself.
+  for (Document page; retirement.is_up;) {
+    const Result<bool> has_page = api.next_page(volume_route(retirement.name, "-", "kept"), page);
+    if (!has_page || !*has_page) break;
+    for (const json::Node kept : page.root["items"]) {
+      if (!kept["secondsLeft"])
+        claims += join(
+            {"\n  ", printable(std::string(kept["id"].string())), " (see `coracle volume kept`)"});
+    }
+  }
+  if (claims.empty() || retirement.config.force) return claims;
   return refused(
       {retirement.name, " has the only copy of these claims:", claims,
        "\nMove them with `coracle volume move`, or delete them. --force gives them up."});
@@ -107,6 +120,7 @@ Result<> check_own_certificate(ApiSession& session, const std::string& name) {
   const Result<std::string> record =
       session.get(join({"/api/v1/namespaces/", api::kRecordNamespace, "/configmaps/",
                         api::record_name(api::kAdminCertificatesRecord, name)}));
+  if (!record && session.status() != 404 && session.status() != 403) return record.error();
   if (!serial || !record || record->find(*serial) == std::string::npos) return {};
   return refused({"the kubeconfig in use is a copy of that of ", name, ", and would be revoked; ",
                   "first switch to one from `coracle kubeconfig --user NAME --group "

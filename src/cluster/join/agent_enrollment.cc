@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "cluster/certificate_renewal.h"
 #include "cluster/join/join_addresses.h"
+#include "cluster/recovery/member_file.h"
 #include "cluster/startup/former_server.h"
 #include "cluster/startup/node_name.h"
 #include "config/layout.h"
@@ -122,8 +123,13 @@ Result<> AgentEnrollment::on_joined(const Result<JoinAnswer>& answer) {
   json::Tree tree;
   const json::Node root = TRY(tree.parse(answer->text));
   TRY(take_join_answer(identity_, root).with("invalid response from the server"));
-  if (has_server_state(host_.disk(), config_.data_dir))
-    TRY(set_server_state_aside(host_.disk(), config_.data_dir));
+  if (has_server_state(host_.disk(), config_.data_dir)) {
+    // A restored cluster has another ID, and this device may have newer data than it.
+    const std::optional<MemberFile> former = read_member_file(host_.disk(), config_.data_dir);
+    TRY(set_server_state_aside(
+        host_.disk(), config_.data_dir,
+        former && std::to_string(former->cluster) == root["cluster"].string()));
+  }
   put_first(identity_.servers, answer->server);
   LOG(kInfo, "daemon: joined", kv("node", identity_.node_name), kv("server", config_.join));
   return {};

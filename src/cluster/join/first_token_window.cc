@@ -45,9 +45,10 @@ Result<BootstrapToken> token_of_option(const std::string& text, std::string_view
 Result<std::vector<BootstrapToken>> first_tokens(const Config& config) {
   std::vector<BootstrapToken> tokens;
   if (!config.server_token.empty()) {
-    tokens.push_back(
-        TRY(token_of_option(config.server_token, "from --server-token of the first server")
-                .with("server-token")));
+    Result<BootstrapToken> token =
+        token_of_option(config.server_token, "from --server-token of the first server");
+    if (!token) return fail(token.error().code, "server-" + token.error().message);
+    tokens.push_back(std::move(*token));
   }
   if (config.token.empty()) return tokens;
   BootstrapToken token = TRY(token_of_option(config.token, kFirstTokenDescription));

@@ -8,6 +8,7 @@
 #include "pki/digest.h"
 #include "pki/integrity.h"
 #include "pki/join_token.h"
+#include "port/erase.h"
 
 namespace coracle::cluster {
 
@@ -84,7 +85,7 @@ Result<std::string> joining_key(Host machine, const Config& config, const std::s
 }
 
 Result<> forget_joining_key(port::Disk& disk, const Config& config) {
-  return disk.remove(joining_key_path(config));
+  return port::erase_file(disk, joining_key_path(config));
 }
 
 std::string server_proof_claims(std::string_view request_body) {

@@ -279,6 +279,7 @@ void JoinSite::Joining::finish() {
         site_.issue(wish_.node, device_, wish_.public_key, true, request_.peer_address);
     if (!made) return fail_with(made.error());
     answer.set("certificate", std::string_view(*made));
+    answer.set("cluster", std::to_string(site_.context_.store.membership().cluster()));
   } else {
     json::Tree more;
     const Result<json::Node> parsed = more.parse(for_server_);

@@ -14,6 +14,7 @@
 #include "cluster/search/former_cluster.h"
 #include "cluster/startup/node_name.h"
 #include "pki/join_token.h"
+#include "port/erase.h"
 #include "port/may_exist.h"
 
 namespace coracle::cluster {
@@ -277,9 +278,10 @@ Result<> finish_joining(port::Disk& disk, const Config& config) {
   TRY(forget_joining_key(disk, config));
   if (disk.stat(paths.welcome)) {
     TRY(forget_found_cluster(disk, config.data_dir));
-    TRY(disk.remove(agent_identity_path(config.data_dir)));  // of the agent that this device was
+    TRY(port::erase_file(
+        disk, agent_identity_path(config.data_dir)));  // of the agent that this device was
   }
-  return disk.remove(paths.welcome);
+  return port::erase_file(disk, paths.welcome);
 }
 
 }  // namespace coracle::cluster

@@ -112,6 +112,8 @@ Result<> write_admin_kubeconfig(port::Disk& disk, const Config& config, const st
                                                        : disk.remove(copy);
   }
   TRY(update_file(disk, own_kubeconfig_path(config), text, {}));
+  if (path.starts_with('/'))
+    TRY(update_file(disk, config.data_dir + kKubeconfigPathFile, path, {}));
   const std::string present = TRY(read_present(disk, path));
   const Result<std::string> merged = trim(present).empty() ? text : with_own_entries(present, text);
   if (merged) return update_file(disk, path, *merged, mode);
@@ -120,19 +122,23 @@ Result<> write_admin_kubeconfig(port::Disk& disk, const Config& config, const st
   return {};
 }
 
-Result<> remove_admin_kubeconfig(port::Disk& disk, const Config& config) {
-  const std::string& path = config.write_kubeconfig;
-  const Result<std::string> own = disk.read_file(own_kubeconfig_path(config));
-  const std::string present = TRY(read_present(disk, path));
-  if (own && path != own_kubeconfig_path(config) && !present.empty()) {
+Result<> remove_admin_kubeconfig(port::Disk& disk,
+                                 const Config& config,
+                                 const std::string& directory) {
+  const std::string own_path = directory + "/admin.kubeconfig";
+  const Result<std::string> own = disk.read_file(own_path);
+  for (const std::string& path :
+       {config.write_kubeconfig, TRY(read_present(disk, directory + kKubeconfigPathFile))}) {
+    const std::string present = TRY(read_present(disk, path));
+    if (!own || path == own_kubeconfig_path(config) || present.empty()) continue;
     const Result<std::string> rest = without_own_entries(present, *own);
     if (rest && rest->empty() && !is_special_file(disk, path))
-      TRY(disk.remove(path));
+      TRY(port::erase_file(disk, path));
     else if (rest)
       TRY(update_file(disk, path, *rest, TRY(disk.stat(path)).mode));
   }
   TRY(disk.remove(config.run_dir + "/admin.kubeconfig"));
-  return port::erase_file(disk, own_kubeconfig_path(config));
+  return port::erase_file(disk, own_path);
 }
 
 }  // namespace coracle::cluster

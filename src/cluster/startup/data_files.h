@@ -8,11 +8,13 @@
 namespace coracle::cluster {
 
 inline constexpr std::string_view kServerFiles =
-    "pki admin.kubeconfig store backups rollback restoring node-cache checked-keys audit.log "
+    "pki admin.kubeconfig store rollback restoring node-cache checked-keys audit.log "
     "revocations.json revocations.former.json member.json cluster.json networks.json "
     "networks.copy.json found-cluster.json separate-cluster last-recovery cluster-reset-done "
-    "backup-mount";
+    "backup-mount kubeconfig-path";
 inline constexpr std::string_view kFormerServerFiles = "former-server";
+// One of those that is of the cluster which the device has joined as an agent.
+inline constexpr std::string_view kObsoleteServerFiles = "former-server.erasing";
 inline constexpr std::string_view kNodeSecretFiles =
     "agent.json kubelet-pki joining.key memory policy-peers wireguard.json daemon.log "
     "cri-images.json";

@@ -1,26 +1,31 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cluster/startup/former_server.h"
 
+#include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/network_files.h"
 #include "cluster/recovery/member_file.h"
+#include "cluster/startup/admin_kubeconfig.h"
+#include "cluster/startup/data_files.h"
 
 namespace coracle::cluster {
 
-Result<> set_server_state_aside(port::Disk& disk, const std::string& data_dir) {
-  std::string directory = data_dir + "/former-server";
+Result<> set_server_state_aside(port::Disk& disk, const std::string& data_dir, bool is_obsolete) {
+  const std::string base =
+      join({data_dir, "/", is_obsolete ? kObsoleteServerFiles : kFormerServerFiles});
+  std::string directory = base;
   for (size_t number = 2; disk.stat(directory); ++number)
-    directory = data_dir + "/former-server." + std::to_string(number);
+    directory = join({base, ".", std::to_string(number)});
   TRY(disk.make_directories(directory, 0700));
   // The store is last, so that the device counts as a server until all else has moved.
-  for (const char* name : {"/admin.kubeconfig", "/pki", kMemberFile, kNetworksCopyFile,
-                           kFoundedFile, kJoinedFile, "/store"}) {
+  for (const char* name : {"/admin.kubeconfig", kKubeconfigPathFile, "/pki", kMemberFile,
+                           kNetworksCopyFile, kFoundedFile, kJoinedFile, "/store"}) {
     if (disk.stat(data_dir + name)) TRY(disk.rename(data_dir + name, directory + name));
   }
-  LOG(kWarn,
-      "cluster: the former store and CA keys of this device were moved; unless they are of the "
-      "cluster that it has joined, they stay until you delete them",
-      kv("path", directory));
+  if (!is_obsolete) {
+    LOG(kWarn, "cluster: the former store of this device was moved; delete it if it is not needed",
+        kv("path", directory));
+  }
   TRY(disk.sync_directory(directory));
   return disk.sync_directory(data_dir);
 }

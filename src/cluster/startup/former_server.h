@@ -10,7 +10,9 @@
 namespace coracle::cluster {
 
 // Moves them to a new directory <data-dir>/former-server[.N]. Images and volumes stay. It can be
-// repeated after a power cut.
-Result<> set_server_state_aside(port::Disk& disk, const std::string& data_dir);
+// repeated after a power cut. If they are obsolete, the name says that they are to be erased.
+Result<> set_server_state_aside(port::Disk& disk,
+                                const std::string& data_dir,
+                                bool is_obsolete = false);
 
 }  // namespace coracle::cluster

@@ -76,11 +76,18 @@ Result<Input> AgentDaemon::join_cluster() {
 
 Result<Input> AgentDaemon::finish_enrollment() {
   TRY(enrollment_->record_start());
-  if (const Result<> erased = erase_former_keys(state_.platform.disk(), state_.config.data_dir,
-                                                enrollment_->identity().authority_pem);
-      !erased)
+  Platform& platform = state_.platform;
+  const Result<bool> erased =
+      erase_former_keys(platform.disk(), state_.config, enrollment_->identity().authority_pem);
+  if (!erased)
     LOG(kError, "daemon: cannot erase the former server's keys",
         kv("error", erased.error().message));
+  else if (*erased && platform.discard_free_space(state_.config.data_dir))
+    LOG(kInfo, "daemon: the keys of the former server were erased");
+  else if (*erased)
+    LOG(kWarn,
+        "daemon: the keys of the former server were erased, but the disk cannot discard its free "
+        "blocks, which may hold copies; rotate the CA");
   return use_identity(enrollment_->identity(), enrollment_->saved_ca_bundle());
 }
 

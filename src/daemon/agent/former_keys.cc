@@ -6,13 +6,14 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/key_set.h"
+#include "cluster/startup/admin_kubeconfig.h"
 #include "cluster/startup/data_files.h"
 #include "node/disk/eraser.h"
 
 namespace coracle::daemon {
 namespace {
 
-bool is_of_cluster(port::Disk& disk, const std::string& former, std::string_view ca_bundle) {
+bool has_same_ca(port::Disk& disk, const std::string& former, std::string_view ca_bundle) {
   const Result<std::string> former_ca = disk.read_file(former + "/pki/ca.crt");
   if (!former_ca) return false;
   const std::string former_pins = cluster::bundle_pins(*former_ca);
@@ -22,32 +23,49 @@ bool is_of_cluster(port::Disk& disk, const std::string& former, std::string_view
   });
 }
 
-}  // namespace
-
-// The new name records the decision, because the CA's certificate is among what is erased.
-Result<> erase_former_keys(port::Disk& disk,
-                           const std::string& data_dir,
-                           std::string_view ca_bundle) {
-  constexpr std::string_view kDoomed = "former-server.erasing";
-  bool is_due = false;
-  for (const std::string& name : TRY(disk.list(data_dir))) {
-    if (!node::is_named_entry(cluster::kFormerServerFiles, name)) continue;
-    const std::string path = join({data_dir, "/", name});
-    if (!name.starts_with(kDoomed)) {
-      if (!is_of_cluster(disk, path, ca_bundle)) continue;
-      TRY(disk.rename(path, join({data_dir, "/", kDoomed, ".", name})));
-    }
-    is_due = true;
-  }
-  if (!is_due) return {};
-  TRY(disk.sync_directory(data_dir));
-  node::Eraser eraser = TRY(node::Eraser::open(disk, data_dir));
-  TRY(eraser.shred(cluster::kServerFiles));
-  TRY(eraser.shred(kDoomed));
-  LOG(kInfo, "daemon: the keys, the store and the backups of the former server were erased");
+void report_skipped(const node::Eraser& eraser) {
   for (const std::string& line : eraser.skipped())
     LOG(kWarn, "daemon: this is left of the former server; erase it", kv("path", line));
-  return disk.sync_directory(data_dir);
+}
+
+// The new name records the decision, because the CA's certificate is among what is erased.
+Result<bool> erase_shared_keys(port::Disk& disk,
+                               const Config& config,
+                               const std::string& former,
+                               std::string_view ca_bundle) {
+  if (has_same_ca(disk, former, ca_bundle)) {
+    TRY(disk.rename(former + "/pki", former + "/pki.erasing"));
+    TRY(disk.sync_directory(former));
+  }
+  if (!disk.stat(former + "/pki.erasing")) return false;
+  TRY(cluster::remove_admin_kubeconfig(disk, config, former));
+  node::Eraser eraser = TRY(node::Eraser::open(disk, former));
+  TRY(eraser.shred("pki"));
+  report_skipped(eraser);
+  return true;
+}
+
+}  // namespace
+
+Result<bool> erase_former_keys(port::Disk& disk, const Config& config, std::string_view ca_bundle) {
+  bool has_erased = false;
+  bool is_obsolete = false;
+  for (const std::string& name : TRY(disk.list(config.data_dir))) {
+    const std::string former = join({config.data_dir, "/", name});
+    if (node::is_named_entry(cluster::kObsoleteServerFiles, name)) {
+      TRY(cluster::remove_admin_kubeconfig(disk, config, former));
+      is_obsolete = true;
+    } else if (node::is_named_entry(cluster::kFormerServerFiles, name)) {
+      has_erased = TRY(erase_shared_keys(disk, config, former, ca_bundle)) || has_erased;
+    }
+  }
+  if (!is_obsolete) return has_erased;
+  node::Eraser eraser = TRY(node::Eraser::open(disk, config.data_dir));
+  TRY(eraser.shred(cluster::kServerFiles));
+  TRY(eraser.shred_backups());
+  TRY(eraser.shred(cluster::kObsoleteServerFiles));
+  report_skipped(eraser);
+  return true;
 }
 
 }  // namespace coracle::daemon

@@ -5,14 +5,14 @@
 #include <string>
 #include <string_view>
 
+#include "config/config.h"
 #include "port/disk.h"
 
 namespace coracle::daemon {
 
-// Erases them, with the backups. What is left of another cluster stays: it may be the last copy.
-// A power cut leaves enough for the next start to finish.
-Result<> erase_former_keys(port::Disk& disk,
-                           const std::string& data_dir,
-                           std::string_view ca_bundle);
+// Erases them, with the backups. A store of another cluster stays, since it may be the last copy,
+// and loses only keys that this cluster uses too. A power cut leaves enough for the next start to
+// finish. False: there was nothing to erase.
+Result<bool> erase_former_keys(port::Disk& disk, const Config& config, std::string_view ca_bundle);
 
 }  // namespace coracle::daemon

@@ -9,9 +9,20 @@
 
 namespace coracle::node {
 
+namespace {
+
+bool is_own_suffix(std::string_view suffix) {
+  return parse_unsigned(suffix) ||
+         has_word("new staged replaced download overflow erasing", ' ', suffix);
+}
+
+}  // namespace
+
 bool is_named_entry(std::string_view names, std::string_view entry) {
   return std::ranges::any_of(split(names, ' '), [&](std::string_view name) {
-    return entry.starts_with(name) && (entry.size() == name.size() || entry[name.size()] == '.');
+    return entry == name ||
+           (entry.starts_with(join({name, "."})) &&
+            std::ranges::all_of(split(entry.substr(name.size() + 1), '.'), is_own_suffix));
   });
 }
 
@@ -35,6 +46,19 @@ Result<> Eraser::shred(std::string_view names) {
   return erase_named(names, true);
 }
 
+Result<> Eraser::shred_backups() {
+  const std::string backups = "backups";
+  const Result<port::FileStat> stat = tree_->stat(backups);
+  if (!stat) return {};
+  if (stat->type == port::FileType::kSymlink || std::ranges::count(mounts_, backups) > 0)
+    return erase(backups, false);
+  if (stat->type != port::FileType::kDirectory) return {};
+  for (const std::string& name : TRY(tree_->list(backups))) {
+    if (name.find(".backup") != std::string::npos) TRY(erase(join({backups, "/", name}), true));
+  }
+  return TRY(tree_->list(backups)).empty() ? tree_->remove(backups) : Result<>();
+}
+
 Result<> Eraser::erase_named(std::string_view names, bool overwrites) {
   Result<> outcome;
   for (const std::string& entry : TRY(tree_->list("."))) {
@@ -53,11 +77,14 @@ Result<> Eraser::erase(const std::string& path, bool overwrites) {
   const port::FileStat stat = TRY(tree_->stat(path));
   // Users move a whole entry or one claim to another disk. Deeper links are those of images.
   const auto depth = std::ranges::count(path, '/');
-  const bool may_be_moved = depth == 0 || (depth == 1 && path.starts_with("storage/"));
+  const bool may_be_moved =
+      overwrites || depth == 0 || (depth == 1 && path.starts_with("storage/"));
   if (stat.type == port::FileType::kSymlink && may_be_moved) {
     skipped_.push_back(
         join({TRY(tree_->read_link(path)), " was the target of the link ", directory_, "/", path}));
   }
+  if (overwrites && stat.type == port::FileType::kFile && stat.links > 1)
+    skipped_.push_back(join({directory_, "/", path, " has another hard link"}));
   const bool has_mount = std::ranges::any_of(
       mounts_, [&](const std::string& mount) { return mount.starts_with(path + "/"); });
   Result<> outcome;

@@ -11,7 +11,8 @@
 
 namespace coracle::node {
 
-// Whether `entry` is one of these space-separated names, or one with a suffix, such as "pki.old".
+// Whether `entry` is one of these space-separated names, or one with a suffix that Coracle gives,
+// as "agent.json.new" and "audit.log.1". A user's "storage.tar" is none.
 bool is_named_entry(std::string_view names, std::string_view entry);
 
 class Eraser {
@@ -22,8 +23,9 @@ class Eraser {
   // first. The second overwrites the files before it removes them.
   Result<> remove(std::string_view names);
   Result<> shred(std::string_view names);
+  Result<> shred_backups();  // Other files in the directory `backups` stay.
 
-  // A line for each mount that was skipped, and for each link whose target was.
+  // A line for each mount that was skipped, and for each link whose content lives on.
   const std::vector<std::string>& skipped() const { return skipped_; }
 
  private:

@@ -25,6 +25,7 @@ ca_key=$(sed -n 2p "$WORK/h6/data/pki/ca.key")
 host 7 grep -rqF -e "$ca_key" "$data" || fail "a server lacks the CA's key"
 add_agent 7 6
 ! host 7 grep -rlF -e "$ca_key" -e "$(head -n 1 "$WORK/h6/data/pki/secrets.key")" "$data" || fail "the agent has the keys"
+[ ! -e "$WORK/h7/kubeconfig" ] || fail "the agent has the administrator's kubeconfig"
 
 echo "-- The disk can be unmounted as soon as the node is stopped."
 new_claim db 7
@@ -48,16 +49,17 @@ done
 echo "-- Without a yes, nothing changes."
 refuses "nothing was changed" here reset < /dev/null
 contains "the question" "$(here reset <<< n 2>&1 || true)" "the claim default/db"
+refuses "holds no data of Coracle" host 7 "$CORACLE" reset --data-dir "$outside" --pid-file "$WORK/h7/coracle.pid"
 daemon_alive 7 || fail "the daemon was stopped"
 
 mkdir -p "$outside"/{mounted,linked}
 echo precious | tee "$outside/mounted/file" "$outside/linked/file" > /dev/null
 host 7 sh -ec "cd '$data'; mkdir -p 'storage/a disk' manifests; echo '# mine' > manifests/mine.yaml
   mount --bind '$outside/mounted' 'storage/a disk'; ln -s '$outside/linked' storage/linked; ln -s '$outside/linked' images/link
-  echo precious > mine; ln mine daemon.log.1"
+  echo precious > mine; ln mine images/mine; mkdir backups; touch storage.tar.gz backups/plc.tar"
 said=$(here reset --keep-claims < /dev/null)
 contains "what is left" "$said" "$data/manifests is not Coracle's own"
-equal "the data directory" "$(files)" "claims format.json lost+found manifests mine storage"
+equal "the data directory" "$(files)" "backups claims format.json lost+found manifests mine storage storage.tar.gz"
 equal "the claim" "$(host 7 cat "$data/storage/$volume/note")" kept
 
 said=$(here reset <<< y)
@@ -66,6 +68,8 @@ contains "the link" "$said" "$outside/linked was the target"
 equal "the claims" "$(files storage)" "a disk"
 equal "the files outside" "$(cat "$outside"/*/file | xargs) $(host 7 cat "$data/mine")" "precious precious precious"
 contains "a second reset" "$(here reset)" "nothing was erased"
+host 7 sh -ec "mkdir '$data/pki'; touch '$outside/secrets.key'; ln -s '$outside/secrets.key' '$data/pki'"
+refuses "keys or Secrets may be left" here reset --force
 
 echo "-- A power cut interrupts the reset of a server."
 refuses "nothing was changed" host 6 "$CORACLE" reset --data-dir "$WORK/h6/data" < /dev/null

@@ -46,7 +46,8 @@ equal "the node of the Deployment" "$(k get pods -l app=web -o 'jsonpath={..node
 eventually 20 host 9 grep -q "$(printf PLANTED-first | base64)" "$WORK/h9/data/memory"
 k patch secret login -p '{"stringData": {"password": "PLANTED-other"}}'  # The former cache is now in free blocks.
 eventually 20 host 9 grep -q "$(printf PLANTED-other | base64)" "$WORK/h9/data/memory"
-on 8 backup "$WORK/h8/data/rollback.backup"
+host 8 mkdir -p "$WORK/h8/data/backups"
+on 8 backup "$WORK/h8/data/backups/manual.backup"
 
 key_lines() { host "$1" sh -c "cat $WORK/h$1/data/$2" | sed 's/\\n/\n/g' | grep -A1 'BEGIN.*PRIVATE KEY' | grep -v -e BEGIN -e '^--$'; }
 {
@@ -68,7 +69,13 @@ refuses "through h6 itself" laptop node retire h6
 refuses "would be revoked" laptop node retire h6 --server "https://$(url_host 7):6443"
 new_claim db 9
 refuses "default/db" laptop node retire h9
+volume=$(k get pvc db -o 'jsonpath={.spec.volumeName}')
+k patch pv "$volume" -p '{"spec": {"persistentVolumeReclaimPolicy": "Retain"}}'
 k delete pvc db
+k patch pv "$volume" -p '{"spec": {"claimRef": null}}'
+refuses "the volume $volume" laptop node retire h9
+k patch pv "$volume" -p '{"spec": {"persistentVolumeReclaimPolicy": "Delete", "claimRef": {"namespace": "default", "name": "db", "uid": "gone"}}}'
+eventually 30 host 9 test ! -e "$WORK/h9/data/storage/$volume"
 k run bare --image coracle.local/demo:1 --overrides '{"spec": {"nodeName": "h9", "terminationGracePeriodSeconds": 0}}' -- sleep 999
 refuses "default/bare" laptop node retire h9
 k delete pod bare
@@ -94,6 +101,7 @@ for n in 9 8; do
   equal "its Pods" "$(host $n pgrep -c -f '^sleep 999' || true)" 0
   eventually 10 host $n umount "$WORK/h$n/data"
 done
+contains "a repetition" "$(laptop node retire h8)" "has already left"
 equal voters "$(voters_by 6)" 2
 [ ! -e "$WORK/h8/kubeconfig" ] || fail "the file of write-kubeconfig is left"
 refuses "logged in" k --kubeconfig of-h8 --server "https://$(url_host 6):6443" get secret login
@@ -102,8 +110,20 @@ k rollout status deployment/web --timeout 60s
 echo "-- An agent that was away erases its cache when it returns."
 eventually 20 grep -q "$(printf PLANTED-other | base64)" "$WORK/h10/data/memory"
 kill_daemon 10
-said=$(on 6 node retire h10 --force --timeout 20s --disable-eviction 2>&1) || fail "$said"
+k run stuck --image coracle.local/demo:1 --overrides '{"spec": {"nodeName": "h10"}}' -- sleep 999
+on 6 node revoke h10  # It will never confirm the end of that Pod.
+said=$(on 6 node retire h10 --force --timeout 20s 2>&1) || fail "$said"
 contains "the outcome" "$said" "not known to be reset"
 contains "the advice" "$said" "The CA need not be rotated"
 start_agent 10
 eventually 20 test ! -e "$WORK/h10/data/memory"
+
+echo "-- The first server's tokens go with it."
+stop_daemon 10
+on 6 kubeconfig --user anna --group system:masters --server "https://$(url_host 7):6443" > .kube/config
+stop_daemon 6
+start_server 6 --server-token spares.0123456789abcdef
+has_token() { laptop token list | grep spares; }
+eventually 30 has_token
+eventually 30 laptop node retire h6 --force
+! has_token || fail "its server token is still valid"
