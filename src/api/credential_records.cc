@@ -65,7 +65,9 @@ Result<> check_node_certificate(const State& state,
 bool may_revoke_credentials(const Change& change) {
   const Object& object = *change.after;
   if (!is_record(object.kind(), object.ns(), object.name())) return false;
-  if (object.name().starts_with(join({kRecordPrefix, kAdminCertificatesRecord}))) return false;
+  for (const std::string_view type : {kAdminCertificatesRecord, kServerTokensRecord}) {
+    if (object.name().starts_with(join({kRecordPrefix, type}))) return false;
+  }
   json::Tree tree;
   const json::Node record = parse_record(change.after, tree);
   const bool is_first_join = change.type == ChangeType::kAdded &&

@@ -25,6 +25,8 @@ bool may_revoke_credentials(const Change& change);  // of any object
 std::string record_name(std::string_view type, std::string_view subject);
 // A UserRecord with the name of a server. It lists the certificates of its admin.kubeconfig.
 inline constexpr std::string_view kAdminCertificatesRecord = "kubeconfig";
+// With the name of a server. Its member `ids` has the join tokens of that server's options.
+inline constexpr std::string_view kServerTokensRecord = "tokens";
 inline std::string settings_record_name() {
   return record_name("settings", "cluster");
 }

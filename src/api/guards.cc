@@ -28,30 +28,6 @@ Error quarantined_guard(const Object& object) {
                     " is quarantined, because it crashed the server; change or delete it"}));
 }
 
-Result<> for_each_guard(const State& state,
-                        const Kind& kind,
-                        std::string_view ns,
-                        const std::function<void(const ObjectRef&)>& visit) {
-  struct Each final : Visitor {
-    Each(const Kind& kind, const std::function<void(const ObjectRef&)>& visit)
-        : kind_(kind),
-          visit_(visit) {}
-    bool visit(const ObjectRef& object) override {
-      visit_(object);
-      return true;
-    }
-    void on_unreadable(std::string_view key) override {
-      if (outcome) outcome = damaged_guard(kind_, key);
-    }
-    const Kind& kind_;
-    const std::function<void(const ObjectRef&)>& visit_;
-    Result<> outcome;
-  };
-  Each each(kind, visit);
-  state.list(kind, ns, each);
-  return std::move(each.outcome);
-}
-
 Result<ObjectRef> find_guard(const State& state,
                              const Kind& kind,
                              std::string_view ns,

@@ -3,7 +3,6 @@
 // refuse what it might have refused, so it may never pass for absent.
 #pragma once
 
-#include <functional>
 #include <string>
 #include <string_view>
 
@@ -16,10 +15,26 @@ Error damaged_guard(const Kind& kind, std::string_view key);
 Error quarantined_guard(const Object& object);
 
 // Visits the readable objects. The error is that of the first one that is not.
-Result<> for_each_guard(const State& state,
-                        const Kind& kind,
-                        std::string_view ns,
-                        const std::function<void(const ObjectRef&)>& visit);
+template <class F>
+Result<> for_each_guard(const State& state, const Kind& kind, std::string_view ns, F&& f) {
+  struct Each final : Visitor {
+    Each(const Kind& kind, F& visit) : kind_(kind), visit_(visit) {}
+    bool visit(const ObjectRef& object) override {
+      visit_(object);
+      return true;
+    }
+    void on_unreadable(std::string_view key) override {
+      if (outcome) outcome = damaged_guard(kind_, key);
+    }
+    const Kind& kind_;
+    F& visit_;
+    Result<> outcome;
+  };
+  Each each(kind, f);
+  state.list(kind, ns, each);
+  return std::move(each.outcome);
+}
+
 // Null if there is none.
 Result<ObjectRef> find_guard(const State& state,
                              const Kind& kind,

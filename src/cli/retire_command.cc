@@ -34,20 +34,22 @@ void report_step(std::string_view text) {
 }
 
 // Empty if there is none.
-std::string record_text(ApiSession& session, std::string_view type, const std::string& name) {
+Result<std::string> record_text(ApiSession& session,
+                                std::string_view type,
+                                const std::string& name) {
   const Result<std::string> text =
       session.get(join({"/api/v1/namespaces/", api::kRecordNamespace, "/configmaps/",
                         api::record_name(type, name)}));
+  if (!text && session.status() != 404) return text;
   json::Tree tree;
   return text && tree.parse(*text) ? std::string(tree.root()["data"][api::kRecordKey].string())
                                    : "";
 }
 
-api::NodeRecord node_record(const Retirement& retirement) {
+Result<api::NodeRecord> node_record(const Retirement& retirement) {
+  const std::string text = TRY(record_text(retirement.api.session(), "node", retirement.name));
   json::Tree tree;
-  const Result<json::Node> record =
-      tree.parse(record_text(retirement.api.session(), "node", retirement.name));
-  return record ? api::read_node_record(*record) : api::NodeRecord();
+  return text.empty() ? api::NodeRecord() : api::read_node_record(TRY(tree.parse(text)));
 }
 
 // The cluster elects a leader after a server has left, and refuses writes meanwhile.
@@ -148,20 +150,23 @@ void print_revocation(std::string_view text) {
   }
 }
 
-Result<> inspect(Retirement& retirement) {
+// False: it has already left.
+Result<bool> inspect(Retirement& retirement) {
   ApiSession& session = retirement.api.session();
   if (Result<> found = retirement.api.get(retirement.node_path(), retirement.node);
       !found && session.status() != 404)
-    return found;
+    return found.error();
   TRY(check_quorum(retirement));
-  const api::NodeRecord record = node_record(retirement);
+  const api::NodeRecord record = TRY(node_record(retirement));
   if (!retirement.node.root && !retirement.is_member && record.name.empty() &&
-      record_text(session, api::kAdminCertificatesRecord, retirement.name).empty())
+      TRY(record_text(session, api::kAdminCertificatesRecord, retirement.name)).empty())
     return fail(Code::kNotFound, join({"node \"", retirement.name, "\" not found"}));
   if (record.is_revoked() && !retirement.is_member) retirement.is_up = false;
+  if (!retirement.node.root && !retirement.is_member && record.is_revoked()) return false;
   TRY(check_own_certificate(session, retirement.name));
   TRY(check_claims(retirement));
-  return check_pods(retirement);
+  TRY(check_pods(retirement));
+  return true;
 }
 
 Result<ResetResult> remove_and_reset(Retirement& retirement) {
@@ -200,15 +205,14 @@ Result<int> run_retire(const Arguments& arguments) {
       api, config, arguments.positional[1],
       TRY(cluster::parse_ttl(config.timeout.empty() ? "5m" : config.timeout).with("timeout"))};
   const std::string& name = retirement.name;
-  TRY(inspect(retirement));
-  const bool is_known = retirement.node.root || retirement.is_member;
-  if (!is_known && node_record(retirement).is_revoked()) {
+  if (!TRY(inspect(retirement))) {
     print(name + " has already left the cluster, and its credentials are revoked.\n");
     return 0;
   }
+  const bool is_known = retirement.node.root || retirement.is_member;
   const bool was_server =
       retirement.is_member || api::TagAuthority::of(retirement.node.root).is_server ||
-      (!is_known && !record_text(*session, api::kAdminCertificatesRecord, name).empty());
+      (!is_known && !TRY(record_text(*session, api::kAdminCertificatesRecord, name)).empty());
   if (retirement.node.root) {
     TRY(drain(retirement));
     report_step(name + (retirement.is_up ? " is drained" : " does not answer, and is cordoned"));

@@ -118,6 +118,9 @@ void ServerRecords::on_alarm(port::Timer&) {
   const std::string admin_list =
       api::record_name(api::kAdminCertificatesRecord, options_.node_name);
   if (!admin_list_text(stored(admin_list)).empty()) return start(Task::kAdminList, admin_list);
+  const std::string token_ids = api::record_name(api::kServerTokensRecord, options_.node_name);
+  if (!options_.token_ids.empty() && stored(token_ids)["ids"].string() != options_.token_ids)
+    return start(Task::kTokenIds, token_ids);
   const std::string name = api::record_name("server", options_.node_name);
   const json::Node names = stored(name);
   if (names ? json::write(names) != names_text()
@@ -145,10 +148,9 @@ Result<std::string> ServerRecords::revise(json::Node record) {
   if (!context_.store.get(api::kNamespace, {}, api::kRecordNamespace))
     return fail(Code::kUnavailable, "kube-system does not exist yet");
   if (task_ == Task::kNames) return names_text();
+  if (task_ == Task::kTokenIds) return join({R"({"ids":")", options_.token_ids, R"("})"});
   if (task_ == Task::kAdminList) return admin_list_text(record);
-  return token_stored_ ? join({R"({"id":")", options_.first_tokens.back().id, R"(","node":")",
-                               options_.node_name, R"("})"})
-                       : "";
+  return token_stored_ ? join({R"({"id":")", options_.first_tokens.back().id, R"("})"}) : "";
 }
 
 void ServerRecords::on_updated(Result<> outcome) {

@@ -23,6 +23,7 @@ struct ServerRecordOptions {
   bool has_extra_names = false;              // by --tls-san, or external addresses
   bool is_agentless = false;
   std::string forwarded = {};  // as in Layout
+  std::string token_ids = {};  // of its options, separated by spaces
 };
 
 std::string forwarded_address(const api::State& state, std::string_view server);  // or empty
@@ -44,7 +45,7 @@ class ServerRecords final : RecordUpdate::Editor, api::Feed, api::Caller, port::
   bool is_token_pending() const;
 
  private:
-  enum class Task : uint8_t { kToken, kNames, kAdmin, kAdminList };
+  enum class Task : uint8_t { kToken, kNames, kAdmin, kAdminList, kTokenIds };
   Result<std::string> revise(json::Node record) override;
   void on_updated(Result<> outcome) override;
   void on_change(const api::Change& change) override;

@@ -138,15 +138,15 @@ Result<std::string> CredentialHandler::Command::revoke_node(api::NodeRecord node
   node.device.clear();
   ++node.revocations;
   node.refused_tokens.clear();
+  json::Tree ids_tree;
+  const api::ObjectRef ids = context_.store.get(
+      api::kConfigMap, api::kRecordNamespace, api::record_name(api::kServerTokensRecord, subject_));
+  const std::string_view configured = api::parse_record(ids, ids_tree)["ids"].string();
   size_t left = 0;
   for (const api::ObjectRef& secret : cluster::list_token_secrets(context_.store)) {
     node.refused_tokens += join({secret->uid(), " "});
     const std::string id(secret->name().substr(cluster::token_secret_name("").size()));
-    json::Tree tree;
-    const json::Node origin = api::parse_record(
-        context_.store.get(api::kConfigMap, api::kRecordNamespace, api::record_name("token", id)),
-        tree);
-    if (id != node.token && origin["node"].string() != subject_) {
+    if (id != node.token && !has_word(configured, ' ', id)) {
       ++left;
       continue;
     }

@@ -37,6 +37,21 @@ void start_quarantine(port::Disk& disk, const Config& config) {
   api::attach_quarantine(*memory, control::read_boot_id(disk), node::count_oom_kills(disk));
 }
 
+void start_log(const Config& config) {
+  port_linux::start_daemon_log(config.run_dir, config.data_dir,
+                               join({config.data_dir, cluster::kFormatFile}));
+}
+
+// For `coracle logs --previous`, unless the log is another daemon's.
+void save_failure(const Config& config, const Error& error) {
+  if (!port_linux::Machine().disk().make_directories(config.run_dir, 0755)) return;
+  const Result<std::unique_ptr<port_linux::PidFile>> pid_file =
+      port_linux::PidFile::take(config.pid_file);
+  if (!pid_file) return;
+  start_log(config);
+  port_linux::end_daemon_log("E daemon: failed: " + error.message);
+}
+
 void note_fatal_signal(int signal) {
   api::note_crash();
   port_linux::end_daemon_log_in_signal_handler(signal);
@@ -63,7 +78,10 @@ Result<Level> parse_log_level(const std::string& text) {
 // Each run has a new machine, so that nothing of the one before, such as a hung job, delays it.
 Result<int> run_daemon(const Config& given) {
   Config config = given;
-  TRY(check_options(config));
+  if (Result<> valid = check_options(config); !valid) {
+    save_failure(config, valid.error());
+    return std::move(valid).error();
+  }
   set_log_level(TRY(parse_log_level(config.log_level)));
   port_linux::collect_problems();
   std::optional<port_linux::IsolatedNetwork> isolation;
@@ -85,8 +103,7 @@ Result<int> run_daemon(const Config& given) {
     TRY(machine.disk().make_directories(config.run_dir, 0755));
     if (pid_file == nullptr) {
       pid_file = TRY(port_linux::PidFile::take(config.pid_file));
-      port_linux::start_daemon_log(config.run_dir, config.data_dir,
-                                   join({config.data_dir, cluster::kFormatFile}));
+      start_log(config);
       start_quarantine(machine.disk(), config);
       port_linux::on_fatal_signal(note_fatal_signal);
     }

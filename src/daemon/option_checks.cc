@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/option_checks.h"
 
+#include "api/network/listeners.h"
+#include "client/cache.h"
 #include "cluster/join/first_token_window.h"
 #include "cluster/network_files.h"
 #include "config/device_settings.h"
@@ -30,6 +32,27 @@ Result<> check_node_options(const Config& config, port::Disk& disk) {
   return {};
 }
 
+// Each port that an option chooses, against the table without it.
+Result<> check_own_ports(const Config& config) {
+  struct Choice {
+    std::string_view option;
+    std::string_view protocol;
+    int64_t api::ListenerPorts::*port;
+  };
+  for (const Choice& choice :
+       {Choice{"port", "TCP", &api::ListenerPorts::api},
+        Choice{"vxlan-port", "UDP", &api::ListenerPorts::vxlan},
+        Choice{"proxy-health-port", "TCP", &api::ListenerPorts::proxy_health}}) {
+    api::ListenerPorts others = listener_ports(config);
+    const int64_t port = std::exchange(others.*choice.port, 0);
+    const std::string taken = api::reserved_port(others, client::Cache(), choice.protocol, port);
+    // The ports of replicas are bound only when claims need them.
+    if (!taken.empty() && !taken.ends_with("claims"))
+      return fail(Code::kBadRequest, join({choice.option, ": it cannot be ", taken}));
+  }
+  return {};
+}
+
 Result<> check_server_options(const Config& config, port::Disk& disk) {
   if (const auto stat = disk.stat(config.write_kubeconfig);
       stat && stat->type == port::FileType::kDirectory)
@@ -50,6 +73,7 @@ Result<> check_options(const Config& config) {
   TRY(memory_budget_bytes(config, disk));
   TRY(check_image_settings(disk, config));
   TRY(check_network_options(config));
+  if (!config.disable_agent) TRY(check_own_ports(config));
   const bool is_server = config.role == "server";
   if (!is_server || !config.disable_agent) TRY(check_node_options(config, disk));
   return is_server ? check_server_options(config, disk) : Result<>();

@@ -78,12 +78,12 @@ std::string objection(const Hello& hello, const pki::MemberName& certified, cons
                  "remove the member and join it again"});
   }
   if (hello.cluster != own.cluster) {
-    return "the peer is a member of another cluster: run `coracle reset` there and join it with a "
+    return "the peer is a member of another cluster: empty its data directory and join it with a "
            "token of this one";
   }
   if (hello.from == own.from) {
     return join({"the peer has the same identity as this member (", id(own.from),
-                 "), so one of the two is a copy: run `coracle reset` on the copy and join it "
+                 "), so one of the two is a copy: empty the data directory of the copy and join it "
                  "again"});
   }
   if (hello.to != own.from) {

@@ -13,7 +13,7 @@ struct Remedy {
 
 constexpr Remedy kRemedies[] = {
     {"signed by an unknown authority",
-     "the peer's certificate is from another cluster: run `coracle reset` there and join it with a "
+     "the peer's certificate is from another cluster: empty its data directory and join it with a "
      "token of this one"},
     {"the certificate expired", "check the clocks, or join the peer again with a token"},
     {"is valid only from", "the peer's certificate is not valid yet: check the clocks"},
@@ -40,10 +40,9 @@ std::string copied(raft::NodeId member) {
 
 // Part of the peer protocol: the receiver compares this text.
 std::string removal(raft::NodeId member) {
-  return join(
-      {"member ", std::to_string(member),
-       " was removed from this cluster: to come back, run `coracle reset` there and join it "
-       "as a new member"});
+  return join({"member ", std::to_string(member),
+               " was removed from this cluster: to come back, empty its data directory and join it "
+               "as a new member"});
 }
 
 }  // namespace coracle::peer

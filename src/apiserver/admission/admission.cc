@@ -24,6 +24,7 @@
 #include "apiserver/admission/quotas.h"
 #include "apiserver/admission/rbac_admission.h"
 #include "apiserver/admission/record_protection.h"
+#include "apiserver/admission/static_address_admission.h"
 #include "apiserver/admission/update_annotations.h"
 #include "apiserver/admission/webhooks.h"
 #include "apiserver/extension/custom_resources.h"
@@ -230,6 +231,7 @@ constexpr AdmissionRule kWholeRules[] = {
     {"PodNetworks", &api::kServiceCIDR, true, true, admit_pod_ranges},
     {"PoolAddresses", &api::kService, true, true, claim_pool_addresses},
     {"HostPorts", &api::kPod, true, false, refuse_reserved_host_ports},
+    {"StaticAddresses", &api::kPod, true, false, admit_static_addresses},
     {"NetworkWarnings", nullptr, true, true, warn_of_network_settings},
     {"ResourceQuota", nullptr, true, true, admit_quota},
 };

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What `kubectl drain --ignore-daemonsets --delete-emptydir-data` does.
-#include <functional>
-
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/pause.h"
@@ -26,8 +24,8 @@ std::string pod_name(json::Node pod) {
 }
 
 // Those that have not ended, and do not belong to the device itself.
-Result<> for_each_movable_pod(const Retirement& retirement,
-                              const std::function<Result<>(json::Node)>& visit) {
+template <class Visit>
+Result<> for_each_movable_pod(const Retirement& retirement, Visit visit) {
   const std::string selector = "spec.nodeName=" + retirement.name;
   std::string next;
   do {

@@ -102,11 +102,12 @@ Result<std::string> check_claims(const Retirement& retirement) {
   // them by itself.
   for (Document page; retirement.is_up;) {
     const Result<bool> has_page = api.next_page(volume_route(retirement.name, "-", "kept"), page);
+    if (!has_page && api.session().status() == 403) return has_page.error();
     if (!has_page || !*has_page) break;
     for (const json::Node kept : page.root["items"]) {
       if (!kept["secondsLeft"])
-        claims += join(
-            {"\n  ", printable(std::string(kept["id"].string())), " (see `coracle volume kept`)"});
+        claims += join({"\n  ", printable(std::string(kept["id"].string())),
+                        " (kept data: use `coracle volume recover` or `discard`)"});
     }
   }
   if (claims.empty() || retirement.config.force) return claims;

@@ -106,7 +106,7 @@ Result<> use_search_result(port::Disk& disk, Config& config, std::optional<Found
   LOG(kWarn, "cluster: joining the former cluster of this server instead of creating one",
       kv("reason", describe(*found, config)));
   config.join = endpoint_text(found->server);
-  if (!config.server_token.empty()) config.token = config.server_token;
+  if (!config.server_token.empty()) std::swap(config.token, config.server_token);
   return {};
 }
 
@@ -144,7 +144,8 @@ FormerClusterWatch::~FormerClusterWatch() {
 
 void FormerClusterWatch::search() {
   const store::Membership& membership = parts_.membership;
-  if (membership.members().size() > 1) return end_warning();
+  // A server that was removed from a cluster of two sees one member as well, and must stay out.
+  if (membership.members().size() > 1 || membership.standing().removed) return end_warning();
   if (is_loopback_host(parts_.config.bind_address)) return;
   SearchOptions options{membership.cluster(), membership.standing().self,
                         parts_.identity.ca_key_pem};
@@ -241,7 +242,8 @@ bool FormerClusterWatch::is_unused() const {
 }
 
 void FormerClusterWatch::restart_with(const FoundCluster& found) {
-  if (restarting_.is_pending() || !on_found_.is_pending()) return;
+  if (restarting_.is_pending() || !on_found_.is_pending() || parts_.membership.standing().removed)
+    return;
   const auto save = [&disk = parts_.host.disk(), data_dir = parts_.config.data_dir,
                      found]() -> Result<> {
     TRY(save_found(disk, data_dir, found));

@@ -17,6 +17,7 @@ Result<> set_server_state_aside(port::Disk& disk, const std::string& data_dir, b
   for (size_t number = 2; disk.stat(directory); ++number)
     directory = join({base, ".", std::to_string(number)});
   TRY(disk.make_directories(directory, 0700));
+  if (!is_obsolete) TRY(disk.write_file(directory + kOtherClusterMarker, "", 0600));
   // The store is last, so that the device counts as a server until all else has moved.
   for (const char* name : {"/admin.kubeconfig", kKubeconfigPathFile, "/pki", kMemberFile,
                            kNetworksCopyFile, kFoundedFile, kJoinedFile, "/store"}) {

@@ -9,6 +9,9 @@
 
 namespace coracle::cluster {
 
+// In the directory of a store that is known to be of another cluster than the joined one.
+inline constexpr const char* kOtherClusterMarker = "/other-cluster";
+
 // Moves them to a new directory <data-dir>/former-server[.N]. Images and volumes stay. It can be
 // repeated after a power cut. If they are obsolete, the name says that they are to be erased.
 Result<> set_server_state_aside(port::Disk& disk,

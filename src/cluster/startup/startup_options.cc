@@ -136,7 +136,7 @@ Result<> resolve_startup_options(std::string_view command,
   }
   const bool joins = !config.join.empty() || !config.server.empty();
   if (config.role == "server" && joins && !config.server_token.empty())
-    config.token = config.server_token;
+    std::swap(config.token, config.server_token);
   if (config.join.empty() && !config.server.empty())
     skip_on_error(join_by_server_option(config, disk));
   if (!config.join.empty() && is_first_start) TRY(parse_join_addresses(config.join));

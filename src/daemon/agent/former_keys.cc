@@ -8,6 +8,7 @@
 #include "cluster/key_set.h"
 #include "cluster/startup/admin_kubeconfig.h"
 #include "cluster/startup/data_files.h"
+#include "cluster/startup/former_server.h"
 #include "node/disk/eraser.h"
 
 namespace coracle::daemon {
@@ -34,6 +35,15 @@ Result<bool> erase_shared_keys(port::Disk& disk,
                                const std::string& former,
                                std::string_view ca_bundle) {
   if (has_same_ca(disk, former, ca_bundle)) {
+    // A store from before a restore may be newer than the cluster's, and only this key opens it.
+    if ((disk.stat(former + cluster::kOtherClusterMarker) || disk.stat(former + "/store/fenced")) &&
+        disk.stat(former + "/pki/secrets.key")) {
+      TRY(disk.rename(former + "/pki/secrets.key", former + "/secrets.key"));
+      LOG(kWarn,
+          "daemon: the store from before the restore stays with its secrets.key, which opens the "
+          "cluster's older backups too; delete both if they are not needed",
+          kv("path", former));
+    }
     TRY(disk.rename(former + "/pki", former + "/pki.erasing"));
     TRY(disk.sync_directory(former));
   }

@@ -11,8 +11,8 @@
 namespace coracle::daemon {
 
 // Erases them, with the backups. A store of another cluster stays, since it may be the last copy,
-// and loses only keys that this cluster uses too. A power cut leaves enough for the next start to
-// finish. False: there was nothing to erase.
+// and loses only the CA's keys if this cluster uses them too. A power cut leaves enough for the
+// next start to finish. False: there was nothing to erase.
 Result<bool> erase_former_keys(port::Disk& disk, const Config& config, std::string_view ca_bundle);
 
 }  // namespace coracle::daemon

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "cluster/join/first_token_window.h"
 #include "cluster/startup/admin_kubeconfig.h"
+#include "pki/join_token.h"
 #include "pki/kubeconfig.h"
 
 namespace coracle::daemon {
@@ -55,6 +56,10 @@ Result<> ServerCertificates::start() {
       !config.tls_san.empty() || !state_.layout().external_ips.empty(),
       config.disable_agent,
       state_.layout().forwarded};
+  for (const std::string& text : {config.token, config.server_token}) {
+    if (const Result<pki::JoinToken> token = pki::parse_join_token(text))
+      options.token_ids += token->id + " ";
+  }
   // With a token that is agreed on beforehand, all devices of a cluster start with the same
   // options.
   if (config.join.empty() && is_founder(*state_.store))

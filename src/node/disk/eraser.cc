@@ -16,6 +16,17 @@ bool is_own_suffix(std::string_view suffix) {
          has_word("new staged replaced download overflow erasing", ' ', suffix);
 }
 
+// By the head that store/backup/backup.h describes.
+bool is_backup_file(port::Tree& tree, const std::string& path) {
+  constexpr std::string_view kMagic = "CoracleB";
+  const Result<port::FileStat> stat = tree.stat(path);
+  if (!stat || stat->type != port::FileType::kFile) return false;
+  if (path.ends_with(".backup.part")) return true;
+  const Result<std::unique_ptr<port::File>> file = tree.open_regular(path, stat->inode);
+  std::string head(kMagic.size(), '\0');
+  return file && (*file)->read_at(0, head.data(), head.size()) && head == kMagic;
+}
+
 }  // namespace
 
 bool is_named_entry(std::string_view names, std::string_view entry) {
@@ -54,7 +65,8 @@ Result<> Eraser::shred_backups() {
     return erase(backups, false);
   if (stat->type != port::FileType::kDirectory) return {};
   for (const std::string& name : TRY(tree_->list(backups))) {
-    if (name.find(".backup") != std::string::npos) TRY(erase(join({backups, "/", name}), true));
+    const std::string path = join({backups, "/", name});
+    if (is_backup_file(*tree_, path)) TRY(erase(path, true));
   }
   return TRY(tree_->list(backups)).empty() ? tree_->remove(backups) : Result<>();
 }

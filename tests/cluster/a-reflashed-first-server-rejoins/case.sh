@@ -60,4 +60,4 @@ start_agent 6 --join "$(address 7)" --token $token
 is_agent() { status | grep "^node: Ready"; }
 eventually 20 is_agent
 equal "servers" "$(ks 7 get nodes -l node-role.kubernetes.io/control-plane -o name | xargs)" "node/h7 node/h8"
-equal "the CA's key" "$(cd "$WORK/h6/data" && find . -name ca.key)" ./former-server/pki/ca.key
+equal "the CA's key" "$(cd "$WORK/h6/data" && find . -name ca.key)" ""

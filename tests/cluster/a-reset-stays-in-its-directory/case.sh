@@ -19,6 +19,8 @@ echo "-- A server becomes an agent."
 start_server 7 --join "$(address 6)" --token "$(token_on 6 create --role server)"
 eventually 30 nodes_ready 6 2
 on 6 member remove h7
+sleep 3  # It still has its token, and must not join again.
+lacks "the members" "$(on 6 member list)" h7
 stop_daemon 7
 k delete node h7
 ca_key=$(sed -n 2p "$WORK/h6/data/pki/ca.key")
@@ -56,7 +58,7 @@ mkdir -p "$outside"/{mounted,linked}
 echo precious | tee "$outside/mounted/file" "$outside/linked/file" > /dev/null
 host 7 sh -ec "cd '$data'; mkdir -p 'storage/a disk' manifests; echo '# mine' > manifests/mine.yaml
   mount --bind '$outside/mounted' 'storage/a disk'; ln -s '$outside/linked' storage/linked; ln -s '$outside/linked' images/link
-  echo precious > mine; ln mine images/mine; mkdir backups; touch storage.tar.gz backups/plc.tar"
+  echo precious > mine; ln mine images/mine; mkdir backups; touch storage.tar.gz backups/postgres.backup"
 said=$(here reset --keep-claims < /dev/null)
 contains "what is left" "$said" "$data/manifests is not Coracle's own"
 equal "the data directory" "$(files)" "backups claims format.json lost+found manifests mine storage storage.tar.gz"
@@ -83,3 +85,21 @@ start_server 6
 eventually 20 is_ready 6
 refuses NotFound k get secret before
 ! grep -rlF -e "$ca_key" "$WORK/h6/data" || fail "the CA's key is left"
+
+echo "-- A server from before a restore keeps its newer store and that store's key, but not the CA's."
+on 6 backup "$WORK/$CASE.backup"
+cp "$WORK/h6/data/pki/secrets.key" "$WORK/$CASE.key"
+ca_key=$(sed -n 2p "$WORK/h6/data/pki/ca.key")
+here stop
+host 6 "$CORACLE" stop --now --data-dir "$WORK/h6/data" --pid-file "$WORK/h6/coracle.pid" --cgroup-parent "$CGROUP_PARENT-h6"
+host 7 install -D "$WORK/$CASE.key" "$data/pki/secrets.key"
+host 7 "$CORACLE" restore "$WORK/$CASE.backup" --data-dir "$data" --node-name h7
+start_server 7 --force
+export KUBECONFIG=$WORK/h7/kubeconfig
+eventually 30 is_ready 7
+k delete node h6 --ignore-not-found
+start_agent 6 --join "$(address 7)" --token "$(token_on 7 create)"
+eventually_equal 30 True node_condition 6 Ready
+cmp "$WORK/$CASE.key" "$WORK/h6/data/former-server/secrets.key"
+test -d "$WORK/h6/data/former-server/store"
+! grep -rlF -e "$ca_key" "$WORK/h6/data" || fail "the agent has the CA's key"

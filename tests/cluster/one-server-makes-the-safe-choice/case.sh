@@ -9,7 +9,7 @@ pod() { k run "$1" --image coracle.local/demo:1 --overrides "{\"spec\": {\"termi
 has_event() { k get events -A --field-selector "reason=$1" -o 'jsonpath={..message}' | grep -- "$2"; }
 
 echo "-- coracle check runs the validations of the start."
-for option in 'etcd-s3: true' 'oidc-issuer-url: http://login.example' 'log-level: loud'; do
+for option in 'etcd-s3: true' 'oidc-issuer-url: http://login.example' 'log-level: loud' 'port: 10250'; do
   echo "$option" > "$WORK/h6/config.yaml"
   status=0
   host 6 "$CORACLE" check --config "$WORK/h6/config.yaml" --data-dir "$WORK/h6/data" --shim "$BUILD_DIR/coracle-shim" > /dev/null 2>&1 || status=$?
@@ -25,7 +25,7 @@ equal "the user's cluster" "$(k config view -o 'jsonpath={.clusters[?(@.name=="o
 eventually 10 pod plain
 k wait --for condition=Ready pod/plain --timeout 60s
 equal "the command line" "$(k exec plain -- cat /proc/cmdline)" ""
-equal "the last search domain" "$(k exec plain -- awk '/^search/ {print $NF}' /etc/resolv.conf)" plant.example
+equal "the last search domain" "$(k exec plain -- cat /etc/resolv.conf | awk '/^search/ {print $NF}')" plant.example
 
 echo "-- Nothing takes a port of the daemon."
 refuses "UDP port 4789, which Coracle uses for VXLAN" pod port '"containers": [{"name": "a", "image": "a", "ports": [{"containerPort": 1, "hostPort": 4789, "protocol": "UDP"}]}]'

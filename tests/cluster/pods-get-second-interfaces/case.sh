@@ -46,6 +46,7 @@ kn create -f - <<< '{apiVersion: v1, kind: Pod, metadata: {name: twin, annotatio
 eventually 20 has_event twin FailedScheduling
 attached_pod bound-twin h6 '[{"name": "fixed", "ips": ["192.0.2.10/24"]}]'
 eventually 20 has_event bound-twin 192.0.2.10
+refuses "holds the address 192.0.2.10" attached_pod far-twin h5 '[{"name": "fixed", "ips": ["192.0.2.10/24"]}]'
 equal "the holder" "$(pod_at 192.0.2.10)" fixed
 kn delete pod twin bound-twin
 

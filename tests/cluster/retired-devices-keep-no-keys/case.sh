@@ -59,7 +59,7 @@ key_lines() { host "$1" sh -c "cat $WORK/h$1/data/$2" | sed 's/\\n/\n/g' | grep 
 } > "$WORK/$CASE.secrets"
 [ "$(wc -l < "$WORK/$CASE.secrets")" -ge 13 ] || fail "too few keys to search for"
 found_on() { host "$1" sh -c "sync -f '$WORK/h$1/data'; grep -aoFf '$WORK/$CASE.secrets' /run/card/image | sort -u | wc -l"; }
-[ "$(found_on 8)" -ge 10 ] && [ "$(found_on 9)" -ge 4 ] || fail "the search does not find the keys of working devices"
+[[ $(found_on 8) -ge 10 && $(found_on 9) -ge 4 ]] || fail "the search does not find the keys of working devices"
 cp "$WORK/h8/kubeconfig" of-h8
 chown nobody of-h8
 

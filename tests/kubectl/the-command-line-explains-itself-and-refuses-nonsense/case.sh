@@ -33,7 +33,8 @@ refuses alice "$KUBECTL" --kubeconfig "$WORK/alice.kubeconfig" -n "$NS" get pods
 # Without --server it leads where the server's own does.
 CORACLE_WRITE_KUBECONFIG=$KUBECONFIG "$CORACLE" kubeconfig --data-dir "$WORK/data" > "$WORK/admin3.kubeconfig"
 equal "URL" "$(grep server: "$WORK/admin3.kubeconfig")" "$(grep server: "$KUBECONFIG")"
-contains "URL for others" "$("$CORACLE" kubeconfig --data-dir "$WORK/data")" 'server: "https://172.30.0.1:6443"'
+contains "URL of a server that listens on loopback" "$("$CORACLE" kubeconfig --data-dir "$WORK/data")" 'server: "https://127.0.0.1:6443"'
+contains "URL without a server's file" "$(CORACLE_KUBECONFIG=$WORK/absent "$CORACLE" kubeconfig --data-dir "$WORK/data")" 'server: "https://172.30.0.1:6443"'
 equal "kubeconfig is private" "$(stat -c %a "$KUBECONFIG")" 600
 "$CORACLE" check --data-dir "$WORK/data" > "$WORK/check.out" || fail "check: $(grep MISSING "$WORK/check.out")"
 check_with() { echo "$1" > "$WORK/conf/d.yaml"; "$CORACLE" check --disable-agent --data-dir "$WORK/data" --config "$WORK/conf/d.yaml" 2>&1; }

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "peer/bounds.h"
 #include "peer/hello.h"
+#include "peer/remedy.h"
 
 namespace coracle::peer {
 namespace {
@@ -61,6 +62,13 @@ TEST(Hello, ComesOutAsItWentIn) {
   EXPECT_FALSE(decode_hello(encode(hello) + "\n"));
   EXPECT_FALSE(decode_hello(encode(hello).substr(0, 20)));
   EXPECT_FALSE(decode_hello("SSH-2.0"));
+}
+
+// A removed member of any release recognizes its removal by these very words.
+TEST(Refusals, TheTextOfARemovalIsPartOfTheProtocol) {
+  EXPECT_EQ(removal(3),
+            "member 3 was removed from this cluster: to come back, empty its data directory and "
+            "join it as a new member");
 }
 
 }  // namespace

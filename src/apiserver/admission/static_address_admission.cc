@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "apiserver/admission/static_address_admission.h"
+
+#include <algorithm>
+
+#include "api/network/attachments.h"
+#include "api/network/static_addresses.h"
+#include "api/pod/pod_phase.h"
+#include "api/skim.h"
+#include "apiserver/admission/admission.h"
+#include "base/bytes.h"
+#include "base/search.h"
+
+namespace coracle::apiserver {
+namespace {
+
+// A DaemonSet asks for the same address on every node, so each of them has a network of its own.
+std::vector<api::StaticAddress> shared_addresses(const api::State& state, json::Node pod) {
+  if (pod["metadata"]["ownerReferences"].first()["kind"].string() == "DaemonSet") return {};
+  std::vector<api::StaticAddress> addresses = api::static_addresses(state, pod);
+  std::erase_if(addresses, [](const api::StaticAddress& each) { return each.is_per_node; });
+  return addresses;
+}
+
+}  // namespace
+
+Result<> admit_static_addresses(Parts& parts, Request& request) {
+  const std::string_view node = request.object["spec"]["nodeName"].string();
+  if (node.empty() || !api::asks_for_networks(request.object)) return {};
+  const std::vector<api::StaticAddress> wanted = shared_addresses(parts.store, request.object);
+  if (wanted.empty()) return {};
+  std::string conflict;
+  api::for_each(parts.store, api::kPod, {}, [&](const api::ObjectRef& other) {
+    const std::string_view other_node = api::node_of(*other);
+    if (!conflict.empty() || other_node.empty() || other_node == node ||
+        !contains(other->text(), api::kNetworksAnnotation))
+      return;
+    json::Tree tree;
+    const json::Node pod = other->parse(tree);
+    if (api::has_ended(pod)) return;
+    const auto same = std::ranges::find_first_of(wanted, shared_addresses(parts.store, pod),
+                                                 &api::StaticAddress::collides_with);
+    if (same != wanted.end())
+      conflict = join({"a Pod on ", other_node, " holds the address ", same->address.text(), " on ",
+                       same->link});
+  });
+  return conflict.empty() ? Result<>() : forbidden(request, conflict);
+}
+
+}  // namespace coracle::apiserver
