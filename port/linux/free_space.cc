@@ -6,8 +6,8 @@
 
 #include <fcntl.h>
 #include <linux/fs.h>
-#include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -56,7 +56,7 @@ class ReleasedReserve {
 Result<> discard_free_space(const std::string& directory) {
   const Fd fd = TRY(open_synced(directory));
   fstrim_range range{0, UINT64_MAX, 0};
-  if (::ioctl(fd.get(), static_cast<int>(FITRIM), &range) == 0) return {};
+  if (::syscall(SYS_ioctl, fd.get(), FITRIM, &range) == 0) return {};
   if (errno == EOPNOTSUPP || errno == ENOTTY) return fail(Code::kIo, "it cannot discard blocks");
   return os_error(errno, "discard");
 }

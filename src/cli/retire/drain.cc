@@ -90,8 +90,7 @@ Result<> drain(Retirement& retirement) {
     bool is_refused = false;
     TRY(for_each_movable_pod(retirement, [&](json::Node pod) -> Result<> {
       if (obstacle.empty()) obstacle = join({"the Pod ", pod_name(pod), " has not ended"});
-      const Result<> evicted =
-          pod["metadata"]["deletionTimestamp"] ? Result<>() : evict(retirement, pod);
+      Result<> evicted = pod["metadata"]["deletionTimestamp"] ? Result<>() : evict(retirement, pod);
       if (evicted || api.session().status() == 404 || api.session().status() == 409) return {};
       if (api.session().status() == 403) return evicted;
       obstacle = join({"the Pod ", pod_name(pod), " is not evicted: ", evicted.error().message});

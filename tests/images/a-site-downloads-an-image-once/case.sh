@@ -81,12 +81,12 @@ has_right_content 1 old
 
 echo "an image that was loaded on one node runs on all"
 skopeo copy -q "oci:$LAYOUT:loaded" "docker-archive:$WORK/loaded.tar:plain.test:1/app:1"
-image 6 load "$WORK/loaded.tar"
+"$CORACLE" image load "$WORK/loaded.tar" --node h6 --kubeconfig "$KUBECONFIG"
 remove_headers 6 loaded
 run_on 2 loaded plain.test:1/app:1
 await_event loaded-2 "load the archive again"
 kn delete pod loaded-2 --force &> /dev/null
-image 6 load "$WORK/loaded.tar"
+"$CORACLE" image load "$WORK/loaded.tar" --node h6 --kubeconfig "$KUBECONFIG"
 for n in 1 2 3 4; do run_on $n loaded plain.test:1/app:1; done
 for n in 1 2 3 4; do has_right_content $n loaded; done
 

@@ -77,6 +77,9 @@ for name in tag bundle none; do
   cosign save --allow-http-registry --dir $name "$PUSH/signed/$name:1"
   tar -C $name -cf $name.tar .
   image 4 load "$dir/${name/bundle/bundle.tar}" --name $repo/loaded-$name:1
+  # As `image load --node` records them, which takes no directory.
+  k annotate --overwrite node h4 "coracle.io/shared-images=$(image 4 ls -o json |
+    python3 -c 'import json, sys; print(*("{name}={id}".format(**each) for each in json.load(sys.stdin)["items"]))')"
   NODE=4 pod loaded-$name $repo/loaded-$name:1
   NODE=3 pod shared-$name $repo/loaded-$name:1
 done

@@ -38,10 +38,14 @@ contains "URL without a server's file" "$(CORACLE_KUBECONFIG=$WORK/absent "$CORA
 equal "kubeconfig is private" "$(stat -c %a "$KUBECONFIG")" 600
 "$CORACLE" check --data-dir "$WORK/data" > "$WORK/check.out" || fail "check: $(grep MISSING "$WORK/check.out")"
 check_with() { echo "$1" > "$WORK/conf/d.yaml"; "$CORACLE" check --disable-agent --data-dir "$WORK/data" --config "$WORK/conf/d.yaml" 2>&1; }
-lacks "valid options" "$(check_with 'backup-interval: 6h')" "will refuse"
-for line in 'backup-interval: 6' 'api-vip: 192.0.2.10/24' 'load-balancer-pool: [192.0.2.200-220]' 'node-name: gw_1' 'join: http://gw1' \
-  'service-cidr: 172.21.0.0/16'; do
-  contains "$line" "$(check_with "$line" | grep 'the daemon will refuse')" "${line%%:*}"
+check_with 'backup-interval: 6h'
+for line in 'backup-interval: 6' 'api-vip: 192.0.2.10/24' 'load-balancer-pool: [192.0.2.200-220]' 'node-name: gw_1'; do
+  equal "the status with $line" "$(code_of check_with "$line")" 2
+  contains "$line" "$({ check_with "$line" || true; } | tail -n 1)" "${line%%:*}"
+done
+for line in 'join: http://gw1' 'service-cidr: 172.21.0.0/16'; do  # Only a first start reads these.
+  echo "$line" > "$WORK/conf/d.yaml"
+  refuses "${line#* }" "$CORACLE" check --disable-agent --data-dir "$WORK/d6" --config "$WORK/conf/d.yaml"
 done
 refuses "token: the value is empty" check_with 'token:'
 refuses "a space after the colon" check_with 'join:192.0.2.10'

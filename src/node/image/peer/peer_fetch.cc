@@ -67,7 +67,8 @@ PeerFetch::PeerFetch(port::Disk& disk,
   };
   order_by(reference);
   const auto may_offer = [&](const ImagePeer& peer) { return peer.tags.may_offer(reference); };
-  if (access.peers.size() > kPeersAskedMax) std::ranges::stable_partition(access.peers, may_offer);
+  if (access.peers.size() > kPeersAskedMax)
+    std::stable_partition(access.peers.begin(), access.peers.end(), may_offer);
   access.peers.resize(std::min(access.peers.size(), kPeersAskedMax));
   order_by(access.own_name);
   for (ImagePeer& peer : access.peers)
