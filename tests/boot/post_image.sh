@@ -19,7 +19,9 @@ post_image() (
   export BASE_DIR=$PWD BUILD_DIR=$PWD TARGET_DIR=$PWD/target BR2_CONFIG=$2 CORACLE_VERSION=1
   cp -a "$COMMON"/{overlay,services}/. target
   touch target/etc/inittab
+  echo 'root::::::::' > target/etc/shadow  # as Buildroot leaves it without a password
   "$COMMON/post-build.sh" target "$1"
+  [[ $1 == qemu-* ]] || equal "root's password on hardware" "$(cut -d: -f2 target/etc/shadow)" '*'
   mksquashfs target images/rootfs.squashfs -quiet -no-progress -noappend -Xcompression-level 1
   "$COMMON/post-image.sh" "$PWD/images" "$1"
 )

@@ -34,5 +34,7 @@ elif [[ $("$programs/coracle" version -o json) != *"\"mbedtlsVersion\": \"$major
 else
   for module in "${modules[@]}"; do run_part "$programs/$module.log" env ROOM="$module" tools/unit.sh "$programs"; done
   run_part "$programs/kubectl.log" env WORK_NAME="$variant" tests/kubectl/run.sh "$programs" "${cases[@]}"
+  [[ $major = 2 || $# != 2 ]] || run_part "$programs/clients.log" env WORK_NAME="$variant-clients" SYSTEM_MBEDTLS=1 SERVERS=1 AGENTS= \
+    tests/cluster/run.sh "$programs" every-tls-client-reaches-every-server
 fi
 close_report "$variant"
