@@ -37,9 +37,8 @@ void report_step(std::string_view text) {
 Result<std::string> record_text(ApiSession& session,
                                 std::string_view type,
                                 const std::string& name) {
-  const Result<std::string> text =
-      session.get(join({"/api/v1/namespaces/", api::kRecordNamespace, "/configmaps/",
-                        api::record_name(type, name)}));
+  Result<std::string> text = session.get(join({"/api/v1/namespaces/", api::kRecordNamespace,
+                                               "/configmaps/", api::record_name(type, name)}));
   if (!text && session.status() != 404) return text;
   json::Tree tree;
   return text && tree.parse(*text) ? std::string(tree.root()["data"][api::kRecordKey].string())

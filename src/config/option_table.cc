@@ -162,6 +162,7 @@ constexpr Option kOptions[] = {
               "and only then reads cluster-cidr, service-cidr, cluster-dns and cluster-domain"),
     OptionRow("ignore-network-policies", &Config::ignore_network_policies)
         .of(kAgent)
+        .persistent()
         .help("on an agent of an ordinary Kubernetes: run Pods without enforcing NetworkPolicies, "
               "so that the node needs no permission to read them"),
     OptionRow("rotate-server-certificates", &Config::rotate_server_certificates)
