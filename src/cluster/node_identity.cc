@@ -5,13 +5,12 @@
 
 #include "api/conditions.h"
 #include "api/credential_records.h"
+#include "api/pod/shared_images.h"
 #include "base/bytes.h"
 
 namespace coracle::cluster {
 
 namespace {
-
-constexpr std::string_view kServerLabel = "node-role.kubernetes.io/control-plane";
 
 bool matches(std::string_view pattern, std::string_view name) {
   const size_t dot = name.find('.');
@@ -104,7 +103,7 @@ std::string takeover_patch(std::string_view identity, std::string_view hardware)
     annotations.set(api::kHardwareAnnotation, hardware);
   if (!identity.empty()) {
     annotations.set(api::kIdentityAnnotation, identity);
-    metadata.object("labels").set_null(kServerLabel);
+    metadata.object("labels").set_null(api::kServerNodeLabel);
   }
   return json::write(tree.root());
 }
@@ -115,13 +114,13 @@ bool is_known_server(const api::State& state,
   if (std::ranges::find(members, name, &store::Member::name) != members.end()) return true;
   const api::ObjectRef node = state.get(api::kNode, {}, name);
   json::Tree tree;
-  return node && node->parse(tree)["metadata"]["labels"][kServerLabel];
+  return node && node->parse(tree)["metadata"]["labels"][api::kServerNodeLabel];
 }
 
 bool is_node_of_member(const api::Object& node, const std::vector<store::Member>& members) {
   json::Tree tree;
   const json::Node root = node.parse(tree);
-  if (!root["metadata"]["labels"][kServerLabel]) return false;
+  if (!root["metadata"]["labels"][api::kServerNodeLabel]) return false;
   const std::string host = join({internal_ip(root), ":"});
   return std::ranges::any_of(members, [&](const store::Member& member) {
     return member.addresses.empty() || member.addresses.front().starts_with(host);

@@ -328,8 +328,7 @@ CredentialHandler::~CredentialHandler() = default;
 
 bool CredentialHandler::take(uint64_t token, const std::vector<std::string>& words) {
   constexpr std::string_view kCommands =
-      "node revoke,credential add,credential list,credential revoke,certificate "
-      "begin,certificate "
+      "node revoke,credential add,credential list,credential revoke,certificate begin,certificate "
       "finish,certificate status";
   if (words.size() == 5 &&
       (asks_for_json(words, "credential list") || asks_for_json(words, "certificate status"))) {

@@ -3,6 +3,7 @@
 
 #include "api/network/agent_link.h"
 #include "api/node_labels.h"
+#include "api/pod/shared_images.h"
 #include "apiserver/auth/pod_references.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -216,7 +217,7 @@ Result<node::AgentOptions> NodeSide::options(const Layout& layout, NodeRole role
   if (!role.is_server) options.remote_heartbeat = api::agent_heartbeat(config_.metered);
   options.has_foreign_server = role.has_foreign_server;
   if (role.has_foreign_server) options.remote_heartbeat = node::kKubeletHeartbeat;
-  if (role.is_server) options.labels.emplace_back("node-role.kubernetes.io/control-plane", "true");
+  if (role.is_server) options.labels.emplace_back(api::kServerNodeLabel, "true");
   for (const std::string& label : config_.node_label) {
     const size_t equals = label.find('=');  // make_layout has looked at them
     options.labels.emplace_back(label.substr(0, equals), label.substr(equals + 1));

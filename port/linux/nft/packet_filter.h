@@ -32,9 +32,9 @@ class NftTable {
   Result<> rebuild(const port::Ruleset& ruleset, Old old);
   // What connections that were made before a change may still follow.
   struct Leftovers {
-    bool flows = false;  // tracked UDP flows
-    bool clients = false;
-    bool unanswered_flows = false;  // remembered for affinity
+    bool flows = false;             // tracked UDP flows
+    bool clients = false;           // remembered for affinity
+    bool unanswered_flows = false;  // of TCP
     void add(const port::VirtualService* before, const port::VirtualService* after);
   };
   Result<> change(const port::Ruleset& ruleset, const Shape& needed, Leftovers& leftovers);

@@ -2,6 +2,7 @@
 #include "api/network/pod_encryption.h"
 
 #include "api/credential_records.h"
+#include "api/pod/shared_images.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 
@@ -59,7 +60,7 @@ Result<EncryptionRole> wanted_encryption_role(const State& state, json::Node nod
   if (TRY(find_node_record(state, node["metadata"]["name"].string())).is_revoked())
     return EncryptionRole::kRevoked;
   if (!encrypts) return EncryptionRole::kNone;
-  const bool is_server = static_cast<bool>(labels["node-role.kubernetes.io/control-plane"]);
+  const bool is_server = static_cast<bool>(labels[kServerNodeLabel]);
   const bool relays = labels[kRelayLabel] ? labels[kRelayLabel].string() == "true" : is_server;
   return relays ? EncryptionRole::kRelay : EncryptionRole::kPeer;
 }

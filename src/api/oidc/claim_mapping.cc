@@ -28,13 +28,13 @@ bool has_audience(json::Node stated, json::Node accepted) {
   return false;
 }
 
-// All expressions for one token share one cost limit.
 // These texts become headers of requests to aggregated API servers, which trim them.
 bool is_header_text(std::string_view text) {
   return trim(text) == text &&
          std::ranges::none_of(text, [](char c) { return static_cast<uint8_t>(c) < ' '; });
 }
 
+// All expressions for one token share one cost limit.
 class ClaimMapper {
  public:
   ClaimMapper(const AuthenticationConfig& config, json::Node claims)

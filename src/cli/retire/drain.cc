@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What `kubectl drain --ignore-daemonsets --delete-emptydir-data` does.
+#include "api/pod/pod_phase.h"
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/pause.h"
@@ -35,8 +36,8 @@ Result<> for_each_movable_pod(const Retirement& retirement, Visit visit) {
     json::Tree tree;
     const json::Node page = TRY(tree.parse(text));
     for (const json::Node pod : page["items"]) {
-      if (!has_word("Succeeded Failed", ' ', pod["status"]["phase"].string("Pending")) &&
-          controller_kind(pod) != "DaemonSet" && controller_kind(pod) != "Node")
+      if (!api::has_ended(pod) && controller_kind(pod) != "DaemonSet" &&
+          controller_kind(pod) != "Node")
         TRY(visit(pod));
     }
     next = page["metadata"]["continue"].string();

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/pod/pod_phase.h"
+#include "api/pod/shared_images.h"
 #include "api/skim.h"
 #include "api/storage/replication.h"
 #include "api/update/update_plan.h"
@@ -86,7 +87,7 @@ void read_fleet_node(const Now& now,
                       : plan.canary.matches(labels) ? FleetNode::kCanary
                                                     : FleetNode::kSelected;
   }
-  node.is_server = labels["node-role.kubernetes.io/control-plane"].is_string();
+  node.is_server = labels[api::kServerNodeLabel].is_string();
   node.is_ready = is_node_ready(now, node.name);
   node.is_cordoned = api::skim_value(object.text(), {"spec", "unschedulable"}) == "true";
   node.order = api::UpdateOrder::parse(api::update_annotation(object, api::kUpdateOrderAnnotation));

@@ -32,4 +32,4 @@ refuses "networks.json (cluster.json on a server that joined) is missing" run_re
 start_server 7 --force "${OTHER_SERVICES[@]}"
 eventually 20 grep -q "this server is a former member" "$WORK/h6/log"
 eventually 20 daemon_gone 6
-equal "advice that would delete the claims" "$(grep "empty its data directory" "$WORK"/h[67]/log || true)" ""
+equal "advice that would delete the claims" "$(grep -e "empty its data directory" -e "coracle reset" "$WORK"/h[67]/log || true)" ""
