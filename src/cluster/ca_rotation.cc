@@ -7,7 +7,6 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/instance_book.h"
-#include "pki/digest.h"
 #include "pki/envelope.h"
 
 namespace coracle::cluster {
@@ -66,7 +65,13 @@ Result<> CaRotation::begin(RotationRecord& record, RecordUpdate& update) {
     made_pin_ = pin_of(keys.rotation->to);
     return context_.updater.update({std::move(keys)}, update);
   }
-  record = {Phase::kDistributing, pin_of(keys.current), pin_of(keys.rotation->to), {}, {}};
+  if (record.phase == Phase::kComplete) record.former_pins.push_back(record.old_pin);
+  record = {Phase::kDistributing,
+            pin_of(keys.current),
+            pin_of(keys.rotation->to),
+            record.former_pins,
+            {},
+            {}};
   record.servers[membership.standing().self].reached = Phase::kDistributing;
   LOG(kInfo, "cluster: CA rotation started", kv("ca", record.new_pin));
   return {};
@@ -92,7 +97,7 @@ Result<> CaRotation::finish(RotationRecord& record, bool force) const {
                                        "; wait for them, or add --force: agents among them must "
                                        "then join again with a new token"}));
   record.phase = Phase::kFinishing;
-  record.secrets_keys_digest = secrets_keys_digest();
+  record.secrets_keys_digest = newest_key_digest(context_.vault.text());
   return {};
 }
 
@@ -224,7 +229,8 @@ Result<Phase> CaRotation::catch_up(const RotationRecord& record) {
   if (record.phase == Phase::kSwitching) return record.phase;
   if (std::exchange(tokens_renewed_for_, record.new_pin) != record.new_pin) {
     context_.user.renew_pod_tokens();
-    if (keys.rotation) token_secrets_.start(keys.rotation->from.service_account_key);
+    token_secrets_.start(keys.rotation ? keys.rotation->to.service_account_key
+                                       : keys.current.service_account_key);
   }
   if (record.phase == Phase::kOverlap) {
     const auto own = record.servers.find(context_.store.membership().standing().self);
@@ -248,7 +254,7 @@ Result<Phase> CaRotation::catch_up(const RotationRecord& record) {
 // with the ServiceAccount key, so it is made only when all servers use the new one.
 bool CaRotation::has_new_secrets_key(const RotationRecord& record) {
   if (context_.vault.lacks_keys()) return true;
-  if (secrets_keys_digest() != record.secrets_keys_digest) {
+  if (newest_key_digest(context_.vault.text()) != record.secrets_keys_digest) {
     if (context_.vault.check_kept()) return true;
     wake(kPoll);
     return false;
@@ -258,11 +264,6 @@ bool CaRotation::has_new_secrets_key(const RotationRecord& record) {
     secrets_key_due_ = context_.clock.now() + kSecretsKeyPatience;
   wake(kPoll);
   return false;
-}
-
-std::string CaRotation::secrets_keys_digest() const {
-  const std::string keys = context_.vault.text();
-  return hex(pki::sha256("rotation " + keys.substr(0, keys.find('\n'))));
 }
 
 // --- The leader tells the agents

@@ -71,7 +71,6 @@ class CaRotation final : RecordUpdate::Editor,
   Result<RotationPhase> catch_up(const RotationRecord& record);
   bool has_new_secrets_key(const RotationRecord& record);
   void annotate_nodes(const RotationRecord& record);
-  std::string secrets_keys_digest() const;
 
   CredentialContext context_;
   std::unique_ptr<port::Timer> timer_;

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cluster/rotation_record.h"
 
+#include <algorithm>
+
 #include "api/credential_records.h"
 #include "api/kind.h"
 #include "base/bytes.h"
+#include "pki/digest.h"
 
 namespace coracle::cluster {
 
@@ -23,6 +26,11 @@ RotationPhase read_phase(json::Node name) {
 
 std::string_view phase_name(RotationPhase phase) {
   return kPhases[static_cast<size_t>(phase)];
+}
+
+bool RotationRecord::has_replaced(std::string_view pin) const {
+  return (phase >= RotationPhase::kSwitching && pin == old_pin) ||
+         std::ranges::count(former_pins, pin) > 0;
 }
 
 std::vector<std::string> RotationRecord::behind(const std::vector<store::Member>& members,
@@ -46,6 +54,8 @@ std::string RotationRecord::text() const {
   to.set("phase", phase_name(phase));
   to.set("oldCa", old_pin);
   to.set("newCa", new_pin);
+  for (const std::string& pin : former_pins)
+    to.array("formerCas").append(std::string_view(pin));
   to.set("secretsKeysDigest", secrets_keys_digest);
   for (const auto& [id, server] : servers) {
     const json::Node row = to.object("servers").object(std::to_string(id));
@@ -56,11 +66,17 @@ std::string RotationRecord::text() const {
   return json::write(to);
 }
 
+std::string newest_key_digest(std::string_view secrets_keys) {
+  return hex(pki::sha256(join({"rotation ", secrets_keys.substr(0, secrets_keys.find('\n'))})));
+}
+
 RotationRecord read_rotation_record(json::Node record) {
   RotationRecord rotation;
   rotation.phase = read_phase(record["phase"]);
   rotation.old_pin = record["oldCa"].string();
   rotation.new_pin = record["newCa"].string();
+  for (const json::Node pin : record["formerCas"])
+    rotation.former_pins.emplace_back(pin.string());
   rotation.secrets_keys_digest = record["secretsKeysDigest"].string();
   for (const json::Node row : record["servers"]) {
     const auto id = static_cast<raft::NodeId>(parse_unsigned(row.key()).value_or(0));

@@ -38,12 +38,15 @@ struct RotationRecord {
   RotationPhase phase = RotationPhase::kNone;
   std::string old_pin;
   std::string new_pin;
-  std::string secrets_keys_digest;  // at the end of the overlap
+  std::vector<std::string> former_pins;  // of the CAs that earlier rotations have replaced
+  std::string secrets_keys_digest;       // at the end of the overlap
   std::map<raft::NodeId, Server> servers;
 
   bool is_active() const {
     return phase != RotationPhase::kNone && phase != RotationPhase::kComplete;
   }
+  bool has_replaced(std::string_view pin) const;
+  std::string signing_pin() const { return phase >= RotationPhase::kSwitching ? new_pin : old_pin; }
   // The names of the members that have not reached `wanted`.
   std::vector<std::string> behind(const std::vector<store::Member>& members,
                                   RotationPhase wanted) const;
@@ -52,6 +55,7 @@ struct RotationRecord {
   std::string text() const;
 };
 
+std::string newest_key_digest(std::string_view secrets_keys);
 RotationRecord read_rotation_record(json::Node record);
 RotationRecord find_rotation_record(const api::State& state);
 std::string node_annotation(const api::Object& node, std::string_view key);

@@ -585,7 +585,8 @@ constexpr Option kOptions[] = {
               "its data"),
     OptionRow("new-ca", &Config::new_ca)
         .of(kServer)
-        .help("create missing CAs and keys although cluster state exists; every agent must then "
+        .help("create missing CAs and keys although cluster state exists, also in a restore from "
+              "before a rotation; every agent must then "
               "join again and every kubeconfig be replaced"),
     OptionRow("rehearsal", &Config::rehearsal)
         .of(kServer)

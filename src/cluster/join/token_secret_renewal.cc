@@ -17,9 +17,9 @@ constexpr Duration kRetryAfter = seconds(1);
 
 }  // namespace
 
-void TokenSecretRenewal::start(std::string old_key_pem) {
+void TokenSecretRenewal::start(std::string key_pem) {
   client_.forget(*this);
-  old_key_ = std::move(old_key_pem);
+  key_ = std::move(key_pem);
   after_.clear();
   timer_->arm(clock_.now());
 }
@@ -29,7 +29,7 @@ void TokenSecretRenewal::on_alarm(port::Timer&) {
   asking_.clear();
   client_.state().list_after(api::kSecret, std::string(after_), *this);
   if (!asking_.empty()) return;
-  if (slice_bytes_ < kSliceBytes) return old_key_.clear();
+  if (slice_bytes_ < kSliceBytes) return key_.clear();
   timer_->arm(clock_.now() + kBetweenSlices);
 }
 
@@ -38,7 +38,7 @@ bool TokenSecretRenewal::has_old_token(const api::Object& secret) const {
   json::Tree tree;
   const json::Node root = secret.parse(tree);
   const std::string token = from_base64(root["data"]["token"].string()).value_or("");
-  return root["type"].string() == kType && pki::verify_token(token, old_key_);
+  return root["type"].string() == kType && !pki::verify_token(token, key_);
 }
 
 // Admission fills in a token that is missing.

@@ -21,8 +21,8 @@ class TokenSecretRenewal final : api::Visitor, api::Caller, port::Alarm {
   TokenSecretRenewal(const TokenSecretRenewal&) = delete;
   TokenSecretRenewal& operator=(const TokenSecretRenewal&) = delete;
 
-  void start(std::string old_key_pem);  // renews the tokens that this key has signed
-  bool is_running() const { return !old_key_.empty(); }
+  void start(std::string key_pem);  // renews the tokens that this key has not signed
+  bool is_running() const { return !key_.empty(); }
 
  private:
   bool visit(const api::ObjectRef& secret) override;
@@ -33,7 +33,7 @@ class TokenSecretRenewal final : api::Visitor, api::Caller, port::Alarm {
   api::Client& client_;
   port::Clock& clock_;
   std::unique_ptr<port::Timer> timer_;
-  std::string old_key_;
+  std::string key_;
   std::string after_;   // storage key of the last Secret that is done
   std::string asking_;  // likewise, of the one that is being written
   size_t slice_bytes_ = 0;

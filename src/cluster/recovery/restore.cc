@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "base/search.h"
 #include "cluster/agent_identity.h"
 #include "cluster/cluster_files.h"
 #include "cluster/join/server_join.h"
@@ -13,6 +14,7 @@
 #include "cluster/recovery/former_servers.h"
 #include "cluster/recovery/member_file.h"
 #include "cluster/recovery/rehearsal.h"
+#include "cluster/recovery/restored_keys.h"
 #include "cluster/recovery/revocation_file.h"
 #include "cluster/recovery/revocation_merge.h"
 #include "cluster/search/former_cluster.h"
@@ -91,7 +93,8 @@ std::string effect_on(std::vector<port::Endpoint> servers, port::Links& links, b
 
 std::string revocations_report(const RevocationMerge& merged) {
   if (merged.lists == 0)
-    return "no list of revocations was found, so credentials that were revoked after the backup "
+    return "no list of revocations was found, so credentials and CAs that were revoked after the "
+           "backup "
            "are valid again; to keep them revoked, restore again with a former server's "
            "revocations.json in the data directory\n";
   if (merged.changed == 0) return "no revocation is known that the backup lacks\n";
@@ -102,20 +105,25 @@ std::string revocations_report(const RevocationMerge& merged) {
 // Everything but the store. Returns the lines of the report about that.
 Result<std::string> install_keys(port::Disk& disk,
                                  const std::string& data_dir,
-                                 const std::optional<ClusterFiles>& files,
+                                 const std::optional<RestoredKeys>& keys,
                                  const std::string& secrets_keys) {
   TRY(disk.remove(data_dir + kMemberFile));
   bool replaced = false;
   if (!secrets_keys.empty())
     replaced = TRY(install_key_file(disk, data_dir, "secrets.key", secrets_keys));
-  if (files && TRY(install_cluster_files(disk, data_dir, *files))) replaced = true;
-  std::string text = files ? "restored the CAs, the signing keys and the networks: agents and "
-                             "kubeconfigs keep working\n"
-                           : what_is_missing(disk, data_dir);
+  if (keys && TRY(install_cluster_files(disk, data_dir, keys->files))) replaced = true;
+  std::string text = keys ? keys->report : what_is_missing(disk, data_dir);
   if (replaced)
     text +=
         join({"the keys that were here before are in ", data_dir, kReplacedKeysDirectory, "\n"});
   return text;
+}
+
+// The device's own file has the keys of later rotations too, which must stay in force.
+std::string newest_secrets_keys(Host host, const Config& config, const store::Vault& restored) {
+  store::Vault own({config.data_dir + kSecretsKeyFile, {}}, host.disk(), host.random());
+  const std::string keys = restored.text();
+  return !keys.empty() && own.load() && contains(own.text(), keys) ? own.text() : keys;
 }
 
 Result<std::string> restore_by_way_of(const std::string& staging,
@@ -140,10 +148,16 @@ Result<std::string> restore_by_way_of(const std::string& staging,
   if (!report) return backup.lacked_key() ? wrong_key(given) : report.error();
   const RevocationMerge merged =
       TRY(merge_revocations(host, options.directory, vault, revocations));
+  const std::string secrets_keys = newest_secrets_keys(host, config, vault);
+  std::optional<RestoredKeys> chosen;
+  if (files)
+    chosen = TRY(choose_restored_keys(host, config, *files, secrets_keys, merged.rotation));
+  if (chosen && chosen->rotation)
+    TRY(replace_rotation_record(host, options.directory, vault, *chosen->rotation));
   if (config.rehearsal) TRY(mark_as_rehearsal(disk, options.directory));
   const auto former = TRY(record_former_servers(disk, options.directory, vault));
   if (config.force) TRY(confirm_restore(disk, options.directory));
-  const std::string keys = TRY(install_keys(disk, config.data_dir, files, vault.text()));
+  const std::string keys = TRY(install_keys(disk, config.data_dir, chosen, secrets_keys));
   TRY(record_recovery(disk, config.data_dir, *report));
   save_node_name(disk, config);
   TRY(forget_found_cluster(disk, config.data_dir));

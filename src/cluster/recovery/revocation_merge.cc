@@ -62,6 +62,10 @@ class RevocationMerger {
     return changed_;
   }
 
+  Result<> replace_rotation(const RotationRecord& rotation) {
+    return write(TRY(find_record(std::string(kRotationRecord))), rotation.text());
+  }
+
  private:
   struct Record {
     std::string name;
@@ -71,15 +75,14 @@ class RevocationMerger {
     }
   };
 
-  Result<Record> find_record(std::string_view type, std::string_view subject) const {
-    std::string name = api::record_name(type, subject);
+  Result<Record> find_record(std::string name) const {
     const auto stored =
         TRY(backup_.find(api::storage_key(api::kConfigMap, api::kRecordNamespace, name)));
     return Record{std::move(name), stored.value_or(store::Stored())};
   }
 
   Result<> update_user(const std::string& name, const std::vector<Revocations>& lists) {
-    const Record record = TRY(find_record("user", name));
+    const Record record = TRY(find_record(api::record_name("user", name)));
     json::Tree tree;
     api::UserRecord user = api::read_user_record(api::parse_record(record.stored.object, tree));
     const std::string before = user.text();
@@ -92,7 +95,7 @@ class RevocationMerger {
 
   // The later record also names the device that has replaced the revoked one.
   Result<> update_node(const std::string& name, const std::vector<Revocations>& lists) {
-    const Record record = TRY(find_record("node", name));
+    const Record record = TRY(find_record(api::record_name("node", name)));
     json::Tree tree;
     api::NodeRecord node = api::read_node_record(api::parse_record(record.stored.object, tree));
     const std::string before = node.text();
@@ -138,33 +141,65 @@ class RevocationMerger {
   size_t changed_ = 0;
 };
 
+// Calls `edit(merger, backup)` within one transaction.
+template <class Edit>
+Result<> edit_store(Host host, const std::string& directory, const store::Vault& vault, Edit edit) {
+  const std::string path = directory + "/state.db";
+  const auto writer = TRY(store::Writer::open(path, host.disk().sqlite_vfs()));
+  const auto reader = TRY(store::Reader::open(path, host.disk().sqlite_vfs()));
+  const store::Memtable nothing_in_memory;
+  const store::View backup(nothing_in_memory, *reader, &vault);
+  const std::optional<store::Applied> applied = TRY(writer->applied());
+  if (!applied) return fail(Code::kInternal, "the restored store has no state");
+  TRY(writer->sync_commits(true));
+  TRY(writer->begin());
+  RevocationMerger merger(host, backup, *writer, applied->last.index);
+  TRY(edit(merger, backup));
+  return writer->commit(*applied);
+}
+
+// The versions of two lists say nothing about their order if a restore lies between them.
+bool is_later(const RotationRecord& one, const RotationRecord& other) {
+  if (one.new_pin == other.new_pin) return one.phase > other.phase;
+  return !other.has_replaced(one.signing_pin());
+}
+
 }  // namespace
 
 Result<RevocationMerge> merge_revocations(Host host,
                                           const std::string& directory,
                                           const store::Vault& vault,
                                           std::span<const std::string> texts) {
-  const std::string path = directory + "/state.db";
-  const auto writer = TRY(store::Writer::open(path, host.disk().sqlite_vfs()));
-  const auto reader = TRY(store::Reader::open(path, host.disk().sqlite_vfs()));
-  const store::Memtable nothing_in_memory;
-  const store::View backup(nothing_in_memory, *reader, &vault);
-  const auto system =
-      TRY(backup.find(api::storage_key(api::kNamespace, {}, api::kRecordNamespace)));
-  std::vector<Revocations> lists;
-  for (const std::string& text : texts) {
-    Revocations list = TRY(parse_revocations(text).with("cannot read a list of revocations"));
-    if (system && list.cluster == system->object->uid()) lists.push_back(std::move(list));
-  }
-  sort(lists, [](const Revocations& a, const Revocations& b) { return a.version < b.version; });
-  const std::optional<store::Applied> applied = TRY(writer->applied());
-  if (!applied) return fail(Code::kInternal, "the restored store has no state");
-  TRY(writer->sync_commits(true));
-  TRY(writer->begin());
-  const size_t changed =
-      TRY(RevocationMerger(host, backup, *writer, applied->last.index).merge(lists));
-  TRY(writer->commit(*applied));
-  return RevocationMerge{lists.size(), changed};
+  RevocationMerge merged;
+  const auto edit = [&](RevocationMerger& merger, const store::View& backup) -> Result<> {
+    const auto system =
+        TRY(backup.find(api::storage_key(api::kNamespace, {}, api::kRecordNamespace)));
+    std::vector<Revocations> lists;
+    for (const std::string& text : texts) {
+      Revocations list = TRY(parse_revocations(text).with("cannot read a list of revocations"));
+      if (system && list.cluster == system->object->uid()) lists.push_back(std::move(list));
+    }
+    sort(lists, [](const Revocations& a, const Revocations& b) { return a.version < b.version; });
+    for (const Revocations& list : lists) {
+      if (list.rotation.phase != RotationPhase::kNone && is_later(list.rotation, merged.rotation))
+        merged.rotation = list.rotation;
+    }
+    merged.lists = lists.size();
+    merged.changed = TRY(merger.merge(lists));
+    return {};
+  };
+  TRY(edit_store(host, directory, vault, edit));
+  return merged;
+}
+
+Result<> replace_rotation_record(Host host,
+                                 const std::string& directory,
+                                 const store::Vault& vault,
+                                 const RotationRecord& rotation) {
+  return edit_store(host, directory, vault,
+                    [&rotation](RevocationMerger& merger, const store::View&) {
+                      return merger.replace_rotation(rotation);
+                    });
 }
 
 }  // namespace coracle::cluster

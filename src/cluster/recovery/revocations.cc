@@ -34,6 +34,16 @@ api::NodeRecord node_in(const api::ObjectRef& config_map) {
   return api::read_node_record(api::parse_record(config_map, tree));
 }
 
+bool is_rotation_record(const api::Object& object) {
+  return api::is_record(object.kind(), object.ns(), object.name()) &&
+         object.name() == kRotationRecord;
+}
+
+RotationPhase rotation_phase_in(const api::ObjectRef& config_map) {
+  json::Tree tree;
+  return read_rotation_record(api::parse_record(config_map, tree)).phase;
+}
+
 bool has_revoked(const api::UserRecord& user, std::string_view serial) {
   return std::ranges::any_of(user.certificates, [serial](const auto& each) {
     return each.serial == serial && each.revoked;
@@ -64,6 +74,9 @@ class RevocationCollector final : api::Visitor {
     if (!object->key().starts_with(first_)) return false;
     if (is_join_token(*object)) {
       found_.join_tokens.emplace_back(object->uid());
+    } else if (is_rotation_record(*object)) {
+      found_.rotation = find_rotation_record(state_);
+      found_.rotation.servers.clear();
     } else if (is_record_of("user-", *object)) {
       if (api::UserRecord user = user_in(object); revokes_more(user, {}))
         found_.users.push_back(std::move(user));
@@ -95,6 +108,7 @@ std::string Revocations::text() const {
     root.array("nodes").append(std::string_view(node.text()));
   for (const std::string& uid : join_tokens)
     root.array("joinTokens").append(std::string_view(uid));
+  if (rotation.phase != RotationPhase::kNone) root.set("caRotation", rotation.text());
   return json::write_checked(root);
 }
 
@@ -105,6 +119,7 @@ Result<Revocations> read_revocations(const api::State& state) {
   RevocationCollector collector(state, found);
   TRY(collector.collect(api::kConfigMap, join({api::kRecordPrefix, "user-"})));
   TRY(collector.collect(api::kConfigMap, join({api::kRecordPrefix, "node-"})));
+  TRY(collector.collect(api::kConfigMap, join({api::kRecordPrefix, "ca-"})));
   TRY(collector.collect(api::kSecret, token_secret_name("")));
   return found;
 }
@@ -130,6 +145,10 @@ Result<Revocations> parse_revocations(std::string_view text) {
   }
   for (const json::Node uid : root["joinTokens"])
     parsed.join_tokens.emplace_back(uid.string());
+  if (root["caRotation"]) {
+    json::Tree record;
+    parsed.rotation = read_rotation_record(TRY(record.parse(root["caRotation"].string())));
+  }
   return parsed;
 }
 
@@ -142,6 +161,9 @@ bool is_new_revocation(const api::Change& change, Wall now) {
     return (!token.expires || *token.expires > now) && token.uses != 0;
   }
   if (is_deleted) return false;
+  if (is_rotation_record(*change.after))
+    return rotation_phase_in(change.after) == RotationPhase::kComplete &&
+           rotation_phase_in(change.before) != RotationPhase::kComplete;
   if (is_record_of("user-", *change.after))
     return revokes_more(user_in(change.after), user_in(change.before));
   return is_record_of("node-", *change.after) &&
@@ -150,6 +172,7 @@ bool is_new_revocation(const api::Change& change, Wall now) {
 
 bool concerns_revocations(const api::Change& change) {
   if (is_join_token(*change.after)) return change.type != api::ChangeType::kModified;
+  if (is_rotation_record(*change.after)) return true;
   if (is_record_of("user-", *change.after)) return revokes_more(user_in(change.after), {});
   return is_record_of("node-", *change.after) && node_in(change.after).revocations > 0;
 }

@@ -3,7 +3,8 @@
 // texts into the backup's state, so that an older backup revives no credential.
 //
 // The text is checked JSON (docs/formats.md) and holds no secret. It has the records of all users
-// and nodes with a revocation, and the UIDs of the join tokens that still exist.
+// and nodes with a revocation, the UIDs of the join tokens that still exist, and which CAs were
+// replaced.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +15,7 @@
 #include "api/client.h"
 #include "api/credential_records.h"
 #include "base/result.h"
+#include "cluster/rotation_record.h"
 
 namespace coracle::cluster {
 
@@ -23,6 +25,7 @@ struct Revocations {
   std::vector<api::UserRecord> users;
   std::vector<api::NodeRecord> nodes;
   std::vector<std::string> join_tokens;  // An older token that is not listed was deleted.
+  RotationRecord rotation = {};          // without the steps of the servers
 
   std::string text() const;
 };
@@ -33,8 +36,8 @@ Result<std::string> current_revocations(const api::State& state);
 
 Result<Revocations> parse_revocations(std::string_view text);  // kCorrupt
 
-// Whether the change revokes a certificate, a user or a node, or deletes a join token that has not
-// expired by `now`.
+// Whether the change revokes a certificate, a user or a node, completes a rotation of the CA, or
+// deletes a join token that has not expired by `now`.
 bool is_new_revocation(const api::Change& change, Wall now);
 // Whether it may change anything in the text but its version.
 bool concerns_revocations(const api::Change& change);
