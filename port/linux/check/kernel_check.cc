@@ -94,7 +94,7 @@ constexpr Probe kProbes[] = {
     {"TUN devices", "TUN", kWanted, probe_tun, "", "no VPN in a Pod through /dev/net/tun",
      "build the kernel with CONFIG_TUN; if it is a module, load it at boot"},
     {"nftables bridge", "NF_TABLES_BRIDGE", kWanted, probe_source_filter, "",
-     "a Pod can evade NetworkPolicies with a forged address"},
+     "no Pod starts while a NetworkPolicy exists"},
     {"packet sockets", "PACKET", kWanted, probe_packet_socket, "",
      "no api-vip and no addresses from load-balancer-pool"},
     {"control groups", "CGROUPS", kNeeded, probe_cgroups, "", kNoPods,

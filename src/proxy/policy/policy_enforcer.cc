@@ -144,7 +144,7 @@ Result<> PolicyEnforcer::sync() {
   pacer_.pause(kPausePerAddress * static_cast<int64_t>(remote_pods_.members().size()));
   if (!damage_.empty()) read_policies();
   std::string problem = damage_;
-  Result<> applied = apply(problem).with("cannot apply the NetworkPolicies");
+  Result<> applied = apply().with("cannot apply the NetworkPolicies");
   if (!applied) problem = applied.error().message;
   if (!applied || !damage_.empty()) retry_->arm(context_.clock.now() + kEnforceAgain);
   if (problem != problem_ && !problem.empty())
@@ -153,7 +153,7 @@ Result<> PolicyEnforcer::sync() {
   return policies_.empty() && is_list_known_ ? Result<>() : applied;
 }
 
-Result<> PolicyEnforcer::apply(std::string& warning) {
+Result<> PolicyEnforcer::apply() {
   if (!is_list_known_) return fail(Code::kCorrupt, damage_);  // The kernel keeps its rules.
   if (policies_.empty()) {
     has_peers_ = false;
@@ -184,15 +184,10 @@ Result<> PolicyEnforcer::apply(std::string& warning) {
     if (applied) applied = std::move(applied6);
   }
   report(std::move(refused));
-  // A kernel without the bridge family still enforces the policies for Pods that do not cheat.
-  const Result<> checked = context_.filter.apply(sources);
-  if (!checked && warning.empty()) {
-    warning =
-        join({"Pods can forge addresses and bypass NetworkPolicies; the kernel needs "
-              "CONFIG_NF_TABLES_BRIDGE: ",
-              checked.error().message});
-  }
-  return applied;
+  // Without this check, a Pod could evade the policies with a forged address.
+  Result<> checked = context_.filter.apply(sources).with(
+      "checking the Pods' addresses, which needs CONFIG_NF_TABLES_BRIDGE");
+  return applied ? checked : applied;
 }
 
 void PolicyEnforcer::report(std::set<NamespacedName> refused) {

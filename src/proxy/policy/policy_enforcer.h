@@ -55,7 +55,7 @@ class PolicyEnforcer final : api::Feed, api::Visitor, port::TurnEnd, port::Alarm
   void read_policies();
   bool load_peers(size_t bytes);  // False: more than so many remain to be read.
   bool take_peer(const api::Object& object, bool is_gone);
-  Result<> apply(std::string& warning);
+  Result<> apply();
   void report(std::set<NamespacedName> refused);
 
   Context context_;

@@ -57,6 +57,7 @@ class PolicyTest : public ::testing::Test, LocalPods, port::PolicyFilter {
   port::PolicyRuleset ruleset_;
   int applied_ = 0;
   bool refuses_ = false;
+  Result<> source_check_;
   std::vector<LocalPod> pods_ = {{"shop", {}, "v1", {*parse_ip("10.42.0.2")}}};
   api::EventRecorder events_{client_, world_.machine().clock(), world_.machine().random(), {}};
   PolicyEnforcer enforcer_{{client_, client_, *this, world_.machine().clock(), *this, &events_},
@@ -71,7 +72,7 @@ class PolicyTest : public ::testing::Test, LocalPods, port::PolicyFilter {
     ++applied_;
     return {};
   }
-  Result<> apply(const port::PodSources&) override { return {}; }
+  Result<> apply(const port::PodSources&) override { return source_check_; }
   bool is_intact() override { return true; }
   Result<> remove() override {
     ruleset_ = {};
@@ -121,6 +122,15 @@ TEST_F(PolicyTest, APodMustWaitWhileTheKernelRefuses) {
   world_.run_for(seconds(6));
   EXPECT_EQ(enforcer_.problem(), "");
   EXPECT_EQ(ruleset_.ingress.size(), 1u);
+}
+
+TEST_F(PolicyTest, APodMustWaitWhileItCouldForgeItsAddress) {
+  source_check_ = fail(Code::kIo, "not supported");
+  EXPECT_TRUE(enforcer_.sync()) << "there is no policy";
+  put_policy("{}");
+  EXPECT_FALSE(enforcer_.sync());
+  EXPECT_NE(enforcer_.problem().find("CONFIG_NF_TABLES_BRIDGE"), std::string::npos);
+  EXPECT_EQ(ruleset_.ingress.size(), 1u) << "running Pods stay isolated";
 }
 
 TEST_F(PolicyTest, PeersAndPortsAddUpAndDoNotMultiply) {
