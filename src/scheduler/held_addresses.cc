@@ -18,11 +18,6 @@ bool may_hold_addresses(const BoardNode& node, const Shape::Count& count) {
   return count.live() > 0 || std::ranges::none_of(node.offer.taints, is_unreachable);
 }
 
-// A DaemonSet asks for the same address on every node, so each of them has a network of its own.
-bool is_of_daemon_set(const Shape& shape) {
-  return shape.controller.starts_with("DaemonSet/");
-}
-
 }  // namespace
 
 HeldAddresses::HeldAddresses(const Board& board, const Shape& pod) {
@@ -35,11 +30,10 @@ HeldAddresses::HeldAddresses(const Board& board, const Shape& pod) {
         api::static_addresses(*board.state(), other->networks);
     const auto same = std::ranges::find_first_of(wanted, held, &api::StaticAddress::collides_with);
     if (same == wanted.end()) continue;
-    const bool is_per_node = same->is_per_node || is_of_daemon_set(pod) || is_of_daemon_set(*other);
     for (const auto& [id, count] : other->counts) {
       if (!may_hold_addresses(board.node_by_id(id), count)) continue;
       nodes_.insert(id);
-      is_everywhere_ = is_everywhere_ || !is_per_node;
+      is_everywhere_ = is_everywhere_ || !same->is_per_node;
       if (description_.empty())
         description_ = join({"A Pod on ", board.node_by_id(id).offer.name, " holds the address ",
                              same->address.text(), " on ", same->link,

@@ -14,9 +14,7 @@
 namespace coracle::apiserver {
 namespace {
 
-// A DaemonSet asks for the same address on every node, so each of them has a network of its own.
 std::vector<api::StaticAddress> shared_addresses(const api::State& state, json::Node pod) {
-  if (pod["metadata"]["ownerReferences"].first()["kind"].string() == "DaemonSet") return {};
   std::vector<api::StaticAddress> addresses = api::static_addresses(state, pod);
   std::erase_if(addresses, [](const api::StaticAddress& each) { return each.is_per_node; });
   return addresses;

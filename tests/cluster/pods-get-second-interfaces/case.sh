@@ -47,7 +47,12 @@ eventually 20 has_event twin FailedScheduling
 attached_pod bound-twin h6 '[{"name": "fixed", "ips": ["192.0.2.10/24"]}]'
 eventually 20 has_event bound-twin 192.0.2.10
 refuses "holds the address 192.0.2.10" attached_pod far-twin h5 '[{"name": "fixed", "ips": ["192.0.2.10/24"]}]'
+kn create -f - <<< '{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: twins}, spec: {selector: {matchLabels: {app: twins}}, template: {
+  metadata: {labels: {app: twins}, annotations: {k8s.v1.cni.cncf.io/networks: "[{\"name\": \"fixed\", \"ips\": [\"192.0.2.10/24\"]}]"}},
+  spec: {nodeSelector: {kubernetes.io/hostname: h5}, containers: [{name: main, image: "coracle.local/demo:1"}]}}}}'
+eventually 20 kn wait --for condition=PodScheduled=false pod -l app=twins --timeout 1s
 equal "the holder" "$(pod_at 192.0.2.10)" fixed
+kn delete daemonset twins
 kn delete pod twin bound-twin
 
 echo 'who may write, read and use a definition'
