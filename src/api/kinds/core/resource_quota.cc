@@ -97,10 +97,20 @@ void prepare(json::Node quota, json::Node old) {
   quota.object("status");
 }
 
+// A name without a group means the core group, which no definition can extend.
+void check_counted_resource(std::string_view name, std::string_view path, Errors& errors) {
+  const std::string_view plural = name.substr(name.find('/') + 1);
+  if (plural.find('.') != std::string_view::npos || find_kind("", "v1", plural) != nullptr) return;
+  errors.invalid(
+      path, name,
+      "would count nothing; write it as count/RESOURCE.GROUP, such as count/deployments.apps");
+}
+
 void check_name(std::string_view name, std::string_view path, Errors& errors) {
   const std::string problem = label_key_problem(name);
   if (!problem.empty()) return errors.invalid(path, name, problem);
-  const bool counts = name.starts_with("count/") || name.find('/') != std::string_view::npos;
+  if (name.starts_with("count/")) return check_counted_resource(name, path, errors);
+  const bool counts = name.find('/') != std::string_view::npos;
   const bool huge = name.starts_with("requests.hugepages-") || name.starts_with("hugepages-");
   const bool classes = name.find(".storageclass.storage.k8s.io/") != std::string_view::npos;
   if (!counts && !huge && !classes && !is_one_of(name, kStandard))
