@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # mbedtls.sh [ARCH]: prints the value of CMake's CORACLE_MBEDTLS_PREFIX for this machine, or for a cross build.
 # Debian 12's mbedTLS has no TLS 1.3, so the source of Debian 13's is unpacked below build/mbedtls for CMake to compile. $MBEDTLS chooses:
-#   auto     that library, unless this machine has mbedTLS 3.6 or later, or the download fails (the default)
-#   static   that library, or an error
+#   auto     that library, unless this machine has mbedTLS 3.6 or later (the default)
+#   static   that library in any case
 #   system   the system's library
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -20,9 +20,7 @@ esac
 if [ ! -e "$root/DEBIAN/complete" ]; then
   if ! tools/debian_unpack.sh trixie source "$root" mbedtls >&2; then
     echo "mbedtls: cannot download mbedTLS 3.6 from Debian 13; MBEDTLS=system builds without it" >&2
-    [ "$choice" = auto ] || exit 1
-    echo "mbedtls: WARNING: using the system's library, so this build has no TLS 1.3" >&2
-    exit 0
+    exit 1
   fi
   # The files have the dates of the package, so ninja would not notice an update.
   find "$root/mbedtls" -type f -exec touch {} +
