@@ -80,6 +80,15 @@ Result<> update_file(port::Disk& disk,
   return mode ? set_file_mode(disk, path, *mode) : Result<>();
 }
 
+Result<> merge_into_file(port::Disk& disk,
+                         const std::string& path,
+                         const std::string& text,
+                         std::optional<uint32_t> mode) {
+  const std::string present = TRY(read_present(disk, path));
+  return update_file(disk, path,
+                     trim(present).empty() ? text : TRY(with_own_entries(present, text)), mode);
+}
+
 }  // namespace
 
 Result<uint32_t> kubeconfig_mode(const Config& config) {
@@ -114,11 +123,10 @@ Result<> write_admin_kubeconfig(port::Disk& disk, const Config& config, const st
   TRY(update_file(disk, own_kubeconfig_path(config), text, {}));
   if (path.starts_with('/'))
     TRY(update_file(disk, config.data_dir + kKubeconfigPathFile, path, {}));
-  const std::string present = TRY(read_present(disk, path));
-  const Result<std::string> merged = trim(present).empty() ? text : with_own_entries(present, text);
-  if (merged) return update_file(disk, path, *merged, mode);
-  LOG(kError, "daemon: write-kubeconfig names a file that is left as it is; repair or remove it",
-      kv("path", path), kv("error", merged.error().message));
+  // The cluster does not need this copy, so the server starts without it.
+  if (const Result<> merged = merge_into_file(disk, path, text, mode); !merged)
+    LOG(kError, "daemon: cannot update the file of write-kubeconfig, which is left as it is",
+        kv("path", path), kv("error", merged.error().message));
   return {};
 }
 
