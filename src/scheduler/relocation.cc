@@ -38,7 +38,8 @@ api::Relocation::Answer Scheduler::find_other_node(const api::Object& object,
   Answer answer = Answer::kFitsNowhere;
   std::string found;
   {
-    const Survey survey(board_, *shape);
+    Survey survey(board_, *shape);
+    survey.assume_volumes_released_by(placed->node);
     const bool is_hopeless = !shape->needs.problem.empty() ||
                              (survey.volumes() != nullptr && !survey.volumes()->problem().empty());
     for (size_t i = 0; i < nodes.size() && found.empty() && !is_hopeless; ++i) {

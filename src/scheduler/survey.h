@@ -42,6 +42,10 @@ class Survey {
          const Profile* profile = nullptr,
          const PodDevices* devices = nullptr);
 
+  void assume_volumes_released_by(std::string_view node) {
+    if (volumes_) volumes_->assume_released_by(node);
+  }
+
   const Board& board() const { return board_; }
   const Shape& pod() const { return pod_; }
   const PodNeeds& needs() const { return pod_.needs; }

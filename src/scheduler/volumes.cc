@@ -247,6 +247,12 @@ const char* PodVolumes::unbindable(const NodeOffer& node) const {
   return nullptr;
 }
 
+void PodVolumes::assume_released_by(std::string_view node) {
+  for (api::ReplicationRecord& record : replicated_) {
+    if (record.primary == node) record.primary.clear();
+  }
+}
+
 const char* PodVolumes::out_of_zone(const NodeOffer& node) const {
   for (const Zone& zone : zones_) {
     if (!is_among(node.label(zone.key), zone.values)) return "node(s) had no available volume zone";

@@ -19,6 +19,7 @@ namespace coracle::scheduler {
 class PodVolumes {
  public:
   PodVolumes(const Board& board, const Shape& pod);
+  void assume_released_by(std::string_view node);
 
   // Why no node at all will do, as things are; empty: some may.
   const std::string& problem() const { return problem_; }

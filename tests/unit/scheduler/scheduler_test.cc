@@ -69,6 +69,24 @@ class SchedulerRuns : public ::testing::Test {
 
 using Names = std::vector<std::string>;
 
+TEST_F(SchedulerRuns, TheSuccessorOfAReplicasWriterFitsTheOtherCurrentReplica) {
+  for (const char* node : {"n1", "n2", "n3"})
+    put_node(node, "1");
+  put(api::kPersistentVolume, R"({"metadata":{"name":"v","annotations":{"coracle.io/replication":
+    "{\"format\":1,\"index\":0,\"primary\":\"n1\",\"replicas\":[{\"node\":\"n1\",\"current\":true},{\"node\":\"n2\",\"current\":true}]}"}},
+    "spec":{"csi":{"driver":"replicated.coracle.io"}}})");
+  put(api::kPersistentVolumeClaim, R"({"metadata":{"name":"data","namespace":"d",
+    "annotations":{"pv.kubernetes.io/bind-completed":"yes"}},"spec":{"volumeName":"v"}})");
+  put_pod(
+      "db", "1",
+      R"(,"nodeName":"n1","volumes":[{"name":"v","persistentVolumeClaim":{"claimName":"data"}}])");
+  scheduler_.start();
+  settle();
+  const api::ObjectRef pod = cluster_.get(api::kPod, "d", "db");
+  EXPECT_EQ(scheduler_.find_other_node(*pod, {"n3"}), api::Relocation::Answer::kFitsNowhere);
+  EXPECT_EQ(scheduler_.find_other_node(*pod, {"n2"}), api::Relocation::Answer::kFits);
+}
+
 TEST_F(SchedulerRuns, BindsByPriorityThenAge) {
   put_pod("young", "1");
   put_pod("urgent", "1", R"(,"priority":100)");
