@@ -44,7 +44,11 @@ void node_ports(const Survey& survey, const NodeOffer& node, Refused& refused) {
 void static_addresses(const Survey& survey, const NodeOffer& node, Refused& refused) {
   if (survey.addresses() != nullptr &&
       survey.addresses()->are_held_for(*survey.board().node(node.name)))
-    refuse(refused, {"node(s) are on a network where another Pod has the static address"}, true);
+    refuse(refused,
+           {survey.addresses()->lacks_definition()
+                ? "node(s) lack a network of the Pod"
+                : "node(s) are on a network where another Pod has the static address"},
+           true);
 }
 
 int64_t extended_of(const Amounts& amounts, std::string_view name) {

@@ -21,6 +21,13 @@ bool may_hold_addresses(const BoardNode& node, const Shape::Count& count) {
 }  // namespace
 
 HeldAddresses::HeldAddresses(const Board& board, const Shape& pod) {
+  // It may turn out to have a static address.
+  if (const std::string missing = api::missing_definition(*board.state(), pod.networks);
+      !missing.empty()) {
+    is_everywhere_ = is_unknown_ = true;
+    description_ = join({"NetworkAttachmentDefinition ", missing, ": not found."});
+    return;
+  }
   const std::vector<api::StaticAddress> wanted =
       api::static_addresses(*board.state(), pod.networks);
   if (wanted.empty()) return;

@@ -17,11 +17,13 @@ class HeldAddresses {
   bool are_held_for(const BoardNode& node) const {
     return is_everywhere_ || nodes_.contains(node.id);
   }
+  bool lacks_definition() const { return is_unknown_; }
   const std::string& description() const { return description_; }  // of the first one
 
  private:
   std::set<uint32_t> nodes_;
   bool is_everywhere_ = false;
+  bool is_unknown_ = false;
   std::string description_;
 };
 

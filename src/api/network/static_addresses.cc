@@ -35,7 +35,11 @@ std::vector<StaticAddress> static_addresses(const State& state, json::Node pod) 
   for (const json::Node selection : *networks) {
     const ObjectRef object =
         state.get(*attachment_kind(), selection["namespace"].string(), selection["name"].string());
-    if (!object) continue;
+    if (!object) {
+      for (StaticAddress& each : static_addresses(selection, json::Node()))
+        all.push_back(std::move(each));
+      continue;
+    }
     json::Tree definition_tree;
     json::Tree list_tree;
     const json::Node definition = object->parse(definition_tree);
@@ -51,6 +55,18 @@ std::vector<StaticAddress> static_addresses(const State& state, json::Node pod) 
     }
   }
   return all;
+}
+
+std::string missing_definition(const State& state, json::Node pod) {
+  json::Tree tree;
+  const Result<json::Node> networks = selected_networks(pod, tree);
+  if (!networks || attachment_kind() == nullptr) return {};
+  for (const json::Node selection : *networks) {
+    const std::string_view ns = selection["namespace"].string();
+    const std::string_view name = selection["name"].string();
+    if (!state.get(*attachment_kind(), ns, name)) return join({ns, "/", name});
+  }
+  return {};
 }
 
 }  // namespace coracle::api

@@ -28,7 +28,10 @@ struct StaticAddress {
 
 // `selection` is an element of selected_networks(), and `plugins` the list of its definition.
 std::vector<StaticAddress> static_addresses(json::Node selection, json::Node plugins);
-// Of all networks that a Pod selects, as far as their definitions exist and are valid.
+// Of all networks that a Pod selects, as far as their definitions are valid. Of a missing one,
+// only the addresses in the Pod's own selection are known.
 std::vector<StaticAddress> static_addresses(const State& state, json::Node pod);
+// "NAMESPACE/NAME" of the first such definition, or empty.
+std::string missing_definition(const State& state, json::Node pod);
 
 }  // namespace coracle::api

@@ -27,6 +27,9 @@ Result<> admit_static_addresses(Parts& parts, Request& request) {
   if (node.empty() || !api::asks_for_networks(request.object)) return {};
   const std::vector<api::StaticAddress> wanted = shared_addresses(parts.store, request.object);
   if (wanted.empty()) return {};
+  for (const api::StaticAddress& each : wanted)
+    request.claims.push_back({join({"staticAddress/", each.link, "/", each.address.text()}), 1, 1,
+                              parts.store.delivered_version()});
   std::string conflict;
   api::for_each(parts.store, api::kPod, {}, [&](const api::ObjectRef& other) {
     const std::string_view other_node = api::node_of(*other);

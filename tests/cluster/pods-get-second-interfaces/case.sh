@@ -55,6 +55,12 @@ equal "the holder" "$(pod_at 192.0.2.10)" fixed
 kn delete daemonset twins
 kn delete pod twin bound-twin
 
+echo 'a Pod waits for a definition, which may have a static address'
+kn create -f - <<< '{apiVersion: v1, kind: Pod, metadata: {name: early, annotations: {k8s.v1.cni.cncf.io/networks: later}},
+  spec: {containers: [{name: main, image: "coracle.local/demo:1"}]}}'
+eventually 20 has_event early "lack a network of the Pod"
+kn delete pod early
+
 echo 'who may write, read and use a definition'
 kn create rolebinding tenant --clusterrole admin --user tenant
 refuses Forbidden kn --as tenant annotate net-attach-def inner a=b
