@@ -99,6 +99,7 @@ void prepare(json::Node quota, json::Node old) {
 
 // A name without a group means the core group, which no definition can extend.
 void check_counted_resource(std::string_view name, std::string_view path, Errors& errors) {
+  if (!name.starts_with("count/")) return;
   const std::string_view plural = name.substr(name.find('/') + 1);
   if (plural.find('.') != std::string_view::npos || find_kind("", "v1", plural) != nullptr) return;
   errors.invalid(
@@ -109,7 +110,6 @@ void check_counted_resource(std::string_view name, std::string_view path, Errors
 void check_name(std::string_view name, std::string_view path, Errors& errors) {
   const std::string problem = label_key_problem(name);
   if (!problem.empty()) return errors.invalid(path, name, problem);
-  if (name.starts_with("count/")) return check_counted_resource(name, path, errors);
   const bool counts = name.find('/') != std::string_view::npos;
   const bool huge = name.starts_with("requests.hugepages-") || name.starts_with("hugepages-");
   const bool classes = name.find(".storageclass.storage.k8s.io/") != std::string_view::npos;
@@ -171,6 +171,8 @@ void check_scopes(json::Node spec, Scopes& seen, Errors& errors) {
 
 void validate(json::Node quota, Errors& errors) {
   check_amounts(quota["spec"]["hard"], "spec.hard", errors);
+  for (const json::Node amount : quota["spec"]["hard"])
+    check_counted_resource(amount.key(), entry("spec.hard", amount.key()), errors);
   Scopes seen;
   check_scopes(quota["spec"], seen, errors);
   size_t index = 0;
