@@ -150,8 +150,7 @@ Result<std::string> restore_by_way_of(const std::string& staging,
       TRY(merge_revocations(host, options.directory, vault, revocations));
   const std::string secrets_keys = newest_secrets_keys(host, config, vault);
   std::optional<RestoredKeys> chosen;
-  if (files)
-    chosen = TRY(choose_restored_keys(host, config, *files, secrets_keys, merged.rotation));
+  if (files) chosen = TRY(choose_restored_keys(host, config, *files, secrets_keys, merged));
   if (chosen && chosen->rotation)
     TRY(replace_rotation_record(host, options.directory, vault, *chosen->rotation));
   if (config.rehearsal) TRY(mark_as_rehearsal(disk, options.directory));

@@ -44,8 +44,13 @@ Result<RestoredKeys> choose_restored_keys(Host host,
                                           const Config& config,
                                           ClusterFiles backup,
                                           std::string_view secrets_keys,
-                                          RotationRecord known) {
-  if (config.rehearsal || !known.has_replaced(pins_of(backup.pki).oldest))
+                                          const RevocationMerge& lists) {
+  RotationRecord known = lists.rotation;
+  const std::string restored = pins_of(backup.pki).oldest;
+  // The records of release 0.2.0 name only the CA that the last rotation has replaced.
+  if (lists.is_rotation_later && !known.has_replaced(restored) && restored != known.new_pin)
+    known.former_pins.push_back(restored);
+  if (config.rehearsal || !known.has_replaced(restored))
     return RestoredKeys{std::move(backup),
                         {},
                         "restored the CAs, the signing keys and the networks: agents and "

@@ -7,7 +7,7 @@
 
 #include "cluster/cluster_files.h"
 #include "cluster/host.h"
-#include "cluster/rotation_record.h"
+#include "cluster/recovery/revocation_merge.h"
 
 namespace coracle::cluster {
 
@@ -17,12 +17,12 @@ struct RestoredKeys {
   std::string report;                      // a line for the user
 };
 
-// `known` is the latest rotation that is known. It fails if neither the backup nor this device has
-// the keys of that, unless the option new-ca is set.
+// It fails if neither the backup nor this device has the keys of the latest rotation in the lists,
+// unless the option new-ca is set.
 Result<RestoredKeys> choose_restored_keys(Host host,
                                           const Config& config,
                                           ClusterFiles backup,
                                           std::string_view secrets_keys,
-                                          RotationRecord known);
+                                          const RevocationMerge& lists);
 
 }  // namespace coracle::cluster

@@ -62,6 +62,13 @@ class RevocationMerger {
     return changed_;
   }
 
+  Result<bool> predates_rotation(const Revocations& list) const {
+    const Record record = TRY(find_record(std::string(kRotationRecord)));
+    json::Tree tree;
+    return list.version > version_ && list.rotation.phase >= RotationPhase::kSwitching &&
+           read_rotation_record(api::parse_record(record.stored.object, tree)).new_pin !=
+               list.rotation.new_pin;
+  }
   Result<> replace_rotation(const RotationRecord& rotation) {
     return write(TRY(find_record(std::string(kRotationRecord))), rotation.text());
   }
@@ -181,8 +188,10 @@ Result<RevocationMerge> merge_revocations(Host host,
     }
     sort(lists, [](const Revocations& a, const Revocations& b) { return a.version < b.version; });
     for (const Revocations& list : lists) {
-      if (list.rotation.phase != RotationPhase::kNone && is_later(list.rotation, merged.rotation))
-        merged.rotation = list.rotation;
+      if (list.rotation.phase == RotationPhase::kNone || !is_later(list.rotation, merged.rotation))
+        continue;
+      merged.rotation = list.rotation;
+      merged.is_rotation_later = TRY(merger.predates_rotation(list));
     }
     merged.lists = lists.size();
     merged.changed = TRY(merger.merge(lists));
