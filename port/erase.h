@@ -28,7 +28,7 @@ inline Result<> overwrite_file(Tree& tree, const std::string& path) {
 // copy-on-write file system cannot overwrite, and the file must go all the same.
 inline Result<> erase_file(Disk& disk, const std::string& path) {
   const size_t slash = path.rfind('/');
-  const std::string directory = path.substr(0, slash + 1);
+  const std::string directory = slash == std::string::npos ? "." : path.substr(0, slash + 1);
   const std::string doomed = path + ".erasing";
   if (!disk.stat(path) && !disk.stat(doomed)) return disk.remove(path);
   if (disk.rename(path, doomed)) TRY(disk.sync_directory(directory));

@@ -138,6 +138,9 @@ Result<> remove_admin_kubeconfig(port::Disk& disk,
   for (const std::string& path :
        {config.write_kubeconfig, TRY(read_present(disk, directory + kKubeconfigPathFile))}) {
     const std::string present = TRY(read_present(disk, path));
+    // A power cut has interrupted the erasure.
+    if (!path.empty() && !disk.stat(path) && disk.stat(path + ".erasing"))
+      TRY(port::erase_file(disk, path));
     if (!own || path == own_kubeconfig_path(config) || present.empty()) continue;
     const Result<std::string> rest = without_own_entries(present, *own);
     if (rest && rest->empty() && !is_special_file(disk, path))

@@ -83,10 +83,11 @@ Result<Input> AgentDaemon::finish_enrollment() {
     LOG(kError, "daemon: cannot erase the former server's keys",
         kv("error", erased.error().message));
   else if (*erased && platform.discard_free_space(state_.config.data_dir))
-    LOG(kInfo, "daemon: the keys of the former server were erased");
+    LOG(kInfo, "daemon: the signing keys of the former server were erased");
   else if (*erased)
     LOG(kWarn,
-        "daemon: the keys of the former server were erased, but the disk cannot discard its free "
+        "daemon: the signing keys of the former server were erased, but the disk cannot discard "
+        "its free "
         "blocks, which may hold copies; rotate the CA");
   return use_identity(enrollment_->identity(), enrollment_->saved_ca_bundle());
 }

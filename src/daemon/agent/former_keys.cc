@@ -49,6 +49,11 @@ Result<bool> erase_shared_keys(port::Disk& disk,
   }
   if (!disk.stat(former + "/pki.erasing")) return false;
   TRY(cluster::remove_admin_kubeconfig(disk, config, former));
+  // Each backup has the CA's keys too.
+  node::Eraser copies = TRY(node::Eraser::open(disk, config.data_dir));
+  TRY(copies.shred_backups());
+  TRY(copies.shred("pki rollback"));
+  report_skipped(copies);
   node::Eraser eraser = TRY(node::Eraser::open(disk, former));
   TRY(eraser.shred("pki"));
   report_skipped(eraser);
