@@ -10,6 +10,7 @@
 
 #include "base/ip.h"
 #include "base/result.h"
+#include "port/private_mount.h"
 
 namespace coracle::port {
 
@@ -35,6 +36,10 @@ class BlockDevices {
   virtual Result<> mount_ext4(const std::string& device,
                               const std::string& target,
                               const std::string& options) = 0;
+  // Mounts the ext4 in a file. `scratch` is a directory in which it makes a mount point for a
+  // moment.
+  virtual Result<std::unique_ptr<PrivateMount>> mount_image(const std::string& file,
+                                                            const std::string& scratch) = 0;
   virtual Result<> grow_ext4(const std::string& mount_point, uint64_t blocks) = 0;
   virtual Result<> unmount(const std::string& target) = 0;  // Nothing need be mounted.
   // Sends SIGKILL to all processes in and below a cgroup's directory. It does not wait for them.

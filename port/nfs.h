@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "port/private_mount.h"
 
 namespace coracle::port {
 
@@ -14,20 +15,13 @@ struct NfsShare {
   std::string options;  // as for mount(8)
 };
 
-// The mount is in no mount table, so it ends with this object or with the process. Both creating
-// and destroying it can block for as long as the server does not answer.
-class NfsMount {
- public:
-  virtual ~NfsMount() = default;
-  virtual const std::string& path() const = 0;  // valid only in this process
-};
-
 // It lasts as long as the process, and is safe on any thread.
 class NfsClient {
  public:
-  // `scratch` is a directory in which it makes a mount point for a moment.
-  virtual Result<std::unique_ptr<NfsMount>> mount(const NfsShare& share,
-                                                  const std::string& scratch) = 0;
+  // `scratch` is a directory in which it makes a mount point for a moment. It can block for as
+  // long as the server does not answer.
+  virtual Result<std::unique_ptr<PrivateMount>> mount(const NfsShare& share,
+                                                      const std::string& scratch) = 0;
 
  protected:
   ~NfsClient() = default;

@@ -18,6 +18,7 @@
 #include "base/blocking.h"
 #include "base/bytes.h"
 #include "port/linux/os_error.h"
+#include "port/linux/private_mount.h"
 #include "port/linux/sandbox/sandbox.h"
 
 namespace coracle::port_linux {
@@ -182,6 +183,13 @@ class LinuxBlockDevices final : public port::BlockDevices {
     if (::mount(device.c_str(), target.c_str(), "ext4", MS_NOATIME, options.c_str()) != 0)
       return os_error(errno, "mount " + device);
     return {};
+  }
+
+  Result<std::unique_ptr<port::PrivateMount>> mount_image(const std::string& file,
+                                                          const std::string& scratch) override {
+    const auto loop = TRY(attach_loop(file, 0));  // 0 means the whole file
+    const std::string point = TRY(make_mount_point(scratch));
+    return make_private(point, mount_ext4(loop->path(), point, "noinit_itable"));
   }
 
   Result<> grow_ext4(const std::string& mount_point, uint64_t blocks) override {

@@ -113,6 +113,7 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
       clients.node, std::move(devices));
   chosen.devices = devices_.get();
   chosen.nfs = &port_linux::nfs_client();
+  chosen.block_devices = &port_linux::block_devices();
   attachments_ = make_attachments(machine_, config_, layout);
   attachments_->use_pod_ranges_of(clients.proxy.state());
   chosen.attachments = attachments_.get();

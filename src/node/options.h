@@ -14,6 +14,7 @@
 #include "node/image/collector.h"
 #include "node/image/registry/registry_session.h"
 #include "node/volume/kubelet_directory.h"
+#include "port/block_devices.h"
 #include "port/nfs.h"
 #include "port/runtime.h"
 
@@ -50,12 +51,13 @@ struct AgentOptions {
   // names no IPv6 address gets the first that the links have, if pods have some, too.
   std::string node_ip;
   std::vector<Ip> external_ips;
-  port::NfsClient* nfs = nullptr;          // null: NFS claims cannot be exported or imported
-  Devices* devices = nullptr;              // outlives the agent; null: containers get none
-  Attachments* attachments = nullptr;      // outlives the agent; null: no second interfaces
-  std::string runtime_version;             // of crun: "1.8.1"
-  std::shared_ptr<port::Runtime> runtime;  // Jobs share it. Null: it has every feature
-  Runtime* cri = nullptr;                  // outlives the agent; null: Pods run in crun
+  port::NfsClient* nfs = nullptr;               // null: NFS claims cannot be exported or imported
+  port::BlockDevices* block_devices = nullptr;  // null: kept replicas cannot be recovered
+  Devices* devices = nullptr;                   // outlives the agent; null: containers get none
+  Attachments* attachments = nullptr;           // outlives the agent; null: no second interfaces
+  std::string runtime_version;                  // of crun: "1.8.1"
+  std::shared_ptr<port::Runtime> runtime;       // Jobs share it. Null: it has every feature
+  Runtime* cri = nullptr;                       // outlives the agent; null: Pods run in crun
   std::string kubelet_version = "v1.36.2+coracle";
   int64_t reserved_memory_bytes = 0;  // allocatable = capacity - reserved
   int64_t reserved_cpu_millis = 0;

@@ -85,7 +85,8 @@ std::vector<std::string> DeviceReset::claim_names() const {
                                                          "/", owner["claim"].string()}));
   }
   for (const std::string& volume : entries(disk_, config_.data_dir + "/replicas")) {
-    if (!entries(disk_, join({config_.data_dir, "/replicas/", volume})).empty())
+    if (is_claim_directory(volume) &&
+        !entries(disk_, join({config_.data_dir, "/replicas/", volume})).empty())
       names.insert("a replica of the volume " + volume);
   }
   if (!entries(disk_, config_.data_dir + "/kept").empty())
@@ -162,8 +163,11 @@ void DeviceReset::note_users_files(ResetOutcome& outcome) {
   for (const std::string& entry : entries(disk_, config_.data_dir)) {
     const std::string path = join({config_.data_dir, "/", entry});
     const Result<std::vector<std::string>> inside = disk_.list(path);
-    if (!is_ours(entry) && !(inside && inside->empty()))
-      outcome.remains.push_back(path + " is not Coracle's own");
+    if (is_ours(entry) || (inside && inside->empty())) continue;
+    outcome.remains.push_back(path + " is not Coracle's own");
+    // Such as pki.old or store-saved, which a user has moved away.
+    for (const std::string_view name : {"pki", "store", "former-server", "admin.kubeconfig"})
+      outcome.has_keys_left = outcome.has_keys_left || entry.starts_with(name);
   }
   for (const std::string& place : {config_.backup_dir, config_.backup_repository}) {
     if (place.starts_with('/') && !entries(disk_, place).empty())

@@ -56,6 +56,17 @@ Result<> read_kept_list(VolumeApi& api, KeptList& list) {
   return {};
 }
 
+// The two replicas of a deleted claim are equal, and have one ID. The one on `node` is preferred.
+void drop_equal_replicas(json::Node items, std::string_view node) {
+  for (const json::Node item : items) {
+    if (!item["replica"].boolean() || item["node"].string() == node) continue;
+    size_t copies = 0;
+    for (const json::Node other : items)
+      copies += other["id"].string() == item["id"].string();
+    if (copies > 1) items.remove_child(item);
+  }
+}
+
 // The copies of one volume have the same ID on all nodes, so NODE/ID is accepted too.
 Result<json::Node> find_by_id(json::Node items, std::string_view id) {
   json::Node found;
@@ -116,7 +127,8 @@ Result<> list_kept_data(VolumeApi& api, const Config& config) {
   KeptList list;
   TRY(read_kept_list(api, list));
   for (const json::Node item : list.items) {
-    if (!config.claim_namespace.empty() && item["namespace"].string() != config.claim_namespace)
+    const std::string_view ns = item["namespace"].string();  // empty: it is not known
+    if (!config.claim_namespace.empty() && !ns.empty() && ns != config.claim_namespace)
       list.items.remove_child(item);
   }
   list.tree.root().set("complete", list.is_complete);
@@ -130,10 +142,13 @@ Result<> list_kept_data(VolumeApi& api, const Config& config) {
 Result<> recover_claim(VolumeApi& api, Claim& claim, std::string_view id, const Config& config) {
   KeptList list;
   TRY(read_kept_list(api, list));
+  Result<> loaded = claim.load();
+  if (!loaded && api.session().status() != 404) return loaded;
+  if (id.find('/') == std::string_view::npos)
+    drop_equal_replicas(list.items, loaded ? claim.node_name() : "");
   const json::Node kept =
       TRY(id.empty() ? find_newest(list.items, claim) : find_by_id(list.items, id));
-  if (Result<> loaded = claim.load(); !loaded)
-    TRY(api.session().status() == 404 ? create_claim_like(claim, kept) : std::move(loaded));
+  if (!loaded) TRY(create_claim_like(claim, kept));
   const std::string_view holder = kept["node"].string();
   Replacement replacement(api, claim, config);
   TRY(replacement.prepare(holder));
@@ -144,7 +159,12 @@ Result<> recover_claim(VolumeApi& api, Claim& claim, std::string_view id, const 
   wanted.source = kept["id"].string();
   Transfer transfer(api, claim);
   TRY(transfer.begin(wanted));
-  TRY(transfer.wait_until_completed());
+  if (Result<> done = transfer.wait_until_completed(); !done) {
+    if (kept["replica"].boolean())
+      done.error().message +=
+          "; if `coracle volume kept` lists another replica, name it as NODE/ID";
+    return done;
+  }
   print(
       printable(join({"recovered ", claim.name(), " from ", wanted.source, " on node ", holder})) +
       "\n");
@@ -155,10 +175,16 @@ Result<> recover_claim(VolumeApi& api, Claim& claim, std::string_view id, const 
 Result<> discard_kept_data(VolumeApi& api, std::string_view id) {
   KeptList list;
   TRY(read_kept_list(api, list));
-  const json::Node kept = TRY(find_by_id(list.items, id));
-  const std::string_view holder = kept["node"].string();
-  TRY(api.post(volume_route(holder, http::percent_encode(kept["id"].string()), "discard")));
-  print(join({"discarded ", id, " on node ", holder, "\n"}));
+  std::vector<json::Node> copies;
+  for (const json::Node item : list.items) {
+    if (item["replica"].boolean() && item["id"].string() == id) copies.push_back(item);
+  }
+  if (copies.empty()) copies.push_back(TRY(find_by_id(list.items, id)));
+  for (const json::Node kept : copies) {
+    const std::string_view holder = kept["node"].string();
+    TRY(api.post(volume_route(holder, http::percent_encode(kept["id"].string()), "discard")));
+    print(join({"discarded ", id, " on node ", holder, "\n"}));
+  }
   return {};
 }
 

@@ -122,8 +122,8 @@ Result<> DrbdDevice::perform(ReplicaStep step) {
       return grow();
     case ReplicaStep::kRemoveFormer:
       return remove_former_replicas(disk_, paths_, id, task_.record.newest_id());
-    case ReplicaStep::kRemoveAll:
-      return disk_.remove_tree(paths_.data);
+    case ReplicaStep::kKeepAll:
+      break;  // It needs no device; see kept_replicas.h.
     case ReplicaStep::kFormat:
       return format();
     case ReplicaStep::kMount:
@@ -172,7 +172,8 @@ Result<> DrbdDevice::allocate(const std::string& file) {
   const port::Space space = TRY(disk_.space(paths_.data));
   if (more > 0 && more + std::min(space.total / 10, uint64_t{1} << 30) > space.available)
     return fail(Code::kTooLarge,
-                "the data disk has no room for " + api::bytes_quantity(task_.capacity_bytes));
+                join({"the data disk has no room for ", api::bytes_quantity(task_.capacity_bytes),
+                      "; a replica takes its full size, beside what `coracle volume kept` lists"}));
   return devices_.allocate(file, bytes);
 }
 

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/log_problems.h"
 #include "base/search.h"
+#include "node/replication/kept_replicas.h"
 #include "node/surroundings.h"
 
 namespace coracle::node {
@@ -35,7 +36,7 @@ constexpr std::array<std::string_view, kReplicaStepCount> kReplicaStepNames = {
     "detach",
     "grow",
     "remove a former replica",
-    "remove",
+    "set aside",
     "format",
     "mount",
     "unmount",
@@ -311,6 +312,7 @@ Result<DrbdTask> ReplicaActor::make_task(ReplicaStep step, const Result<>& filte
 }
 
 void ReplicaActor::start(ReplicaStep step, const ReplicaPlan& plan, const Result<>& filter) {
+  if (step == ReplicaStep::kKeepAll) return keep_all();
   Result<DrbdTask> task = make_task(step, filter);
   if (!task) return finish(step, task.error());
   const bool is_proposal = step == ReplicaStep::kPropose;
@@ -329,6 +331,20 @@ void ReplicaActor::start(ReplicaStep step, const ReplicaPlan& plan, const Result
     file_system_queue_->submit(file_system_job_, std::move(job));
   else
     device_queue_->submit(device_job_, std::move(job));
+}
+
+void ReplicaActor::keep_all() {
+  json::Tree tree;
+  DeletedVolume volume{DirectoryOwner::of_volume(volume_->parse(tree)), *record_, state_.node,
+                       rfc3339(node_.ports.clock.wall())};
+  auto work = [store = KeptStore(node_.disk, node_.options), paths = paths_,
+               deleted = std::move(volume)] { return keep_replicas(store, paths, deleted); };
+  auto done = [this](const Result<>& outcome) {
+    node_.kept.on_data_kept();
+    finish(ReplicaStep::kKeepAll, outcome);
+  };
+  device_queue_->submit(device_job_,
+                        port::make_job(port::IfCancelled::kSkip, std::move(work), std::move(done)));
 }
 
 void ReplicaActor::finish(ReplicaStep step, const Result<>& outcome) {

@@ -67,6 +67,7 @@ class ReplicaActor final : api::Caller {
   void update_access(const ReplicaPlan& plan);
   Result<DrbdTask> make_task(ReplicaStep step, const Result<>& filter);
   void start(ReplicaStep step, const ReplicaPlan& plan, const Result<>& filter);
+  void keep_all();
   void finish(ReplicaStep step, const Result<>& outcome);
   api::Call proposal_call(api::ReplicationRecord proposal) const;
   void submit(api::Call call);

@@ -6,11 +6,12 @@
 #include <string>
 
 #include "node/replication/replica_plan.h"
+#include "node/volume/kept_store.h"
 #include "port/disk.h"
 
 namespace coracle::node {
 
-inline constexpr const char* kReplicasDirectory = "/replicas";
+inline constexpr const char* kReplicaContent = "/data";  // in its file system
 
 struct ReplicaPaths {
   ReplicaPaths(const std::string& data_directory,
@@ -24,7 +25,7 @@ struct ReplicaPaths {
   std::string attachment() const { return run + "/attachment"; }
   std::string mount_point() const { return run + "/mount"; }
   // What users see. It has no lost+found, and an import can replace it.
-  std::string content() const { return mount_point() + "/data"; }
+  std::string content() const { return mount_point() + kReplicaContent; }
 
   std::string data;
   std::string run;

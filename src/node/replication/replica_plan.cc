@@ -251,7 +251,7 @@ ReplicaPlan plan_replica(const api::ReplicationRecord* record, const ReplicaStat
   else if (state.drbd.exists)
     plan_detachment(state, plan);
   else if (record->is_deleted && state.files.has_any)
-    plan.steps.push_back(ReplicaStep::kRemoveAll);
+    plan.steps.push_back(ReplicaStep::kKeepAll);
   else if (state.files.has_former &&
            std::ranges::all_of(record->replicas, &api::Replica::is_current))
     plan.steps.push_back(ReplicaStep::kRemoveFormer);

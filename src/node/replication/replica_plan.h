@@ -30,7 +30,7 @@ enum class ReplicaStep : uint8_t {
   kDetach,  // Remove the device.
   kGrowDevice,
   kRemoveFormer,  // files of earlier replicas on this node, unless they are marked as ahead
-  kRemoveAll,
+  kKeepAll,
   // These wait while writes are suspended, so the others can run beside one of them.
   kFormat,
   kMount,

@@ -59,8 +59,9 @@ void ReplicatedVolumes::start() {
   for (const std::string* directory : {&node_.data_directory, &node_.run_directory}) {
     const Result<std::vector<std::string>> volumes =
         node_.disk.list(*directory + kReplicasDirectory);
-    for (size_t i = 0; volumes && i < volumes->size(); ++i)
-      actor_of((*volumes)[i]);
+    for (size_t i = 0; volumes && i < volumes->size(); ++i) {
+      if ((*volumes)[i] != kPrivateDirectory) actor_of((*volumes)[i]);
+    }
   }
   api::for_each(node_.client.state(), api::kPersistentVolume, {},
                 [this](const api::ObjectRef& volume) { look_at(*volume); });

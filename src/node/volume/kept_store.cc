@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::string_view kPinSuffix = ".pin";
 constexpr std::string_view kRemovingSuffix = ".removing";
+constexpr std::string_view kImageFile = "/replica.img";
 
 Result<std::vector<std::string>> list_if_present(port::Disk& disk, const std::string& path) {
   Result<std::vector<std::string>> names = disk.list(path);
@@ -25,10 +26,19 @@ bool is_plain_directory(port::Tree& tree, const std::string& path) {
   return found && found->type == port::FileType::kDirectory;
 }
 
+void log_kept(const KeptRecord& record) {
+  LOG(kInfo, "node: keeping the data of a claim for a day", kv("id", record.id),
+      kv("claim", join({record.owner.ns, "/", record.owner.claim})), kv("reason", record.reason));
+}
+
 }  // namespace
 
 std::string KeptRecord::path() const {
   return join({kPrivateDirectory, "/kept-", id});
+}
+
+std::string KeptRecord::image_path() const {
+  return join({home, "/", path(), kImageFile});
 }
 
 bool KeptHome::has_data(const KeptRecord& record) const {
@@ -57,7 +67,8 @@ KeptStore::KeptStore(port::Disk& disk, const AgentOptions& options)
     : disk_(disk),
       data_directory_(options.data_directory),
       run_directory_(options.run_directory),
-      nfs_(options.nfs) {}
+      nfs_(options.nfs),
+      block_devices_(options.block_devices) {}
 
 std::string KeptStore::file(std::string_view name) const {
   return join({data_directory_, "/kept/", name});
@@ -75,9 +86,27 @@ Result<> KeptStore::keep(const std::string& from, const KeptRecord& record) cons
   TRY(disk_.sync_directory(record.home));
   TRY(home->rename(from, record.path()));
   TRY(disk_.sync_directory(join({record.home, "/", kPrivateDirectory})));
-  LOG(kInfo, "node: keeping the data of a claim for a day", kv("id", record.id),
-      kv("claim", join({record.owner.ns, "/", record.owner.claim})), kv("reason", record.reason));
+  log_kept(record);
   return disk_.sync_directory(record.home);
+}
+
+// The record has the size from the start, so that no sweep measures the empty directory.
+Result<> KeptStore::keep_image(const std::string& image, KeptRecord record) const {
+  record.is_image = true;
+  record.home = data_directory_ + kReplicasDirectory;
+  const std::string directory = join({record.home, "/", record.path()});
+  record.bytes = TRY(disk_.stat(image)).size;
+  TRY(write(record));
+  TRY(disk_.make_directories(directory, 0700));
+  TRY(disk_.sync_file_system(directory));
+  TRY(disk_.rename(image, record.image_path()));
+  log_kept(record);
+  return disk_.sync_file_system(directory);
+}
+
+Result<std::unique_ptr<port::PrivateMount>> KeptStore::mount_image(const std::string& image) const {
+  if (block_devices_ == nullptr) return fail(Code::kBadRequest, "this node cannot mount images");
+  return block_devices_->mount_image(image, run_directory_).with("cannot open the kept replica");
 }
 
 Result<std::vector<std::string>> KeptStore::ids() const {
@@ -95,6 +124,8 @@ Result<KeptRecord> KeptStore::read(const std::string& id) const {
   record.share.source = root["nfsSource"].string();
   record.share.options = root["nfsOptions"].string();
   record.kept_at = root["keptAt"].string();
+  record.is_image = root["image"].boolean();
+  if (record.is_image) record.home = data_directory_ + kReplicasDirectory;
   if (root["since"]) record.since = milliseconds(root["since"].integer());
   if (root["bytes"]) record.bytes = static_cast<uint64_t>(root["bytes"].integer());
   return record;
@@ -110,6 +141,8 @@ Result<> KeptStore::write(const KeptRecord& record) const {
   if (!record.share.source.empty()) {
     root.set("nfsSource", record.share.source);
     root.set("nfsOptions", record.share.options);
+  } else if (record.is_image) {
+    root.set("image", true);
   } else if (record.home != storage_directory()) {
     root.set("home", record.home);
   }
@@ -122,7 +155,7 @@ Result<> KeptStore::write(const KeptRecord& record) const {
   return disk_.replace_file(file(record.id), json::write(root) + "\n", 0600);
 }
 
-Result<std::unique_ptr<port::NfsMount>> KeptStore::mount(const port::NfsShare& share) const {
+Result<std::unique_ptr<port::PrivateMount>> KeptStore::mount(const port::NfsShare& share) const {
   if (nfs_ == nullptr) return fail(Code::kBadRequest, "this node cannot mount NFS volumes");
   TRY(check_nfs_source(share.source));
   return nfs_->mount(share, run_directory_);

@@ -2,6 +2,7 @@
 // The data of deleted and replaced claims, which a node keeps for a day. They are renamed, not
 // copied, so they stay on their file system, as HOME/.coracle/kept-ID. HOME is the directory above
 // the claim's, or the claim's own if that cannot be renamed. <data>/kept/ID is their record.
+// A replica is kept as an image in such a directory, and its HOME is <data>/replicas.
 //
 // All calls block, and several threads may make them at once: a record is written before its data
 // arrive, and a deletion first renames them. Pods can write to a claim, so everything below HOME is
@@ -22,6 +23,7 @@
 namespace coracle::node {
 
 inline constexpr Duration kKeptFor = minutes(24 * 60);
+inline constexpr const char* kReplicasDirectory = "/replicas";
 inline constexpr std::string_view kPrivateDirectory = ".coracle";  // in HOME
 
 inline constexpr std::string_view kKeptDeleted = "Deleted";    // The claim was deleted.
@@ -38,13 +40,15 @@ struct KeptRecord {
   // The first sweep sets these two. `since` is a reading of KeptClock.
   std::optional<Duration> since = {};
   std::optional<uint64_t> bytes = {};
+  bool is_image = false;
 
   std::string path() const;  // of the data, relative to HOME
+  std::string image_path() const;
 };
 
 // HOME, for as long as this object lives.
 struct KeptHome {
-  std::unique_ptr<port::NfsMount> mount;
+  std::unique_ptr<port::PrivateMount> mount;
   std::string path;
   std::unique_ptr<port::Tree> tree;
 
@@ -62,16 +66,19 @@ class KeptStore final : public SpareSpace {
 
   port::Disk& disk() const { return disk_; }
   const std::string& data_directory() const { return data_directory_; }
+  const std::string& run_directory() const { return run_directory_; }
   std::string storage_directory() const { return data_directory_ + "/storage"; }
   std::string file(std::string_view name) const;  // in <data>/kept
 
   // Sets the directory `from` in `record.home` aside. An empty one is removed instead.
   Result<> keep(const std::string& from, const KeptRecord& record) const;
+  Result<> keep_image(const std::string& image, KeptRecord record) const;
+  Result<std::unique_ptr<port::PrivateMount>> mount_image(const std::string& image) const;
   Result<std::vector<std::string>> ids() const;
   Result<KeptRecord> read(const std::string& id) const;
   Result<> write(const KeptRecord& record) const;
   Result<KeptHome> open_home(const KeptRecord& record) const;
-  Result<std::unique_ptr<port::NfsMount>> mount(const port::NfsShare& share) const;
+  Result<std::unique_ptr<port::PrivateMount>> mount(const port::NfsShare& share) const;
   // Deletes the data and then the record. It refuses data that are mounted or pinned.
   Result<> remove(const KeptRecord& record, const KeptHome& home) const;
   bool is_half_removed(const KeptRecord& record, const KeptHome& home) const;
@@ -89,6 +96,7 @@ class KeptStore final : public SpareSpace {
   std::string data_directory_;
   std::string run_directory_;
   port::NfsClient* nfs_;
+  port::BlockDevices* block_devices_;
 };
 
 }  // namespace coracle::node

@@ -116,13 +116,21 @@ void Sweep::remove_unused_owner_files() {
 
 // Without a record the data would be neither listed nor ever deleted.
 void Sweep::replace_lost_records() {
-  KeptRecord record{{}, "Unknown", {}, store_.storage_directory()};
-  record.kept_at = task_.date;
-  for (const std::string& name : or_none(disk_.list(join({record.home, "/", kPrivateDirectory})))) {
-    record.id = name.substr(name.find('-') + 1);
-    record.id.resize(std::min(record.id.size(), record.id.find('.')));
-    if (name.starts_with("kept-") && is_kept_id(record.id) && !store_.read(record.id))
-      static_cast<void>(store_.write(record));
+  for (const bool is_image : {false, true}) {
+    KeptRecord record{
+        {},
+        "Unknown",
+        {},
+        is_image ? store_.data_directory() + kReplicasDirectory : store_.storage_directory()};
+    record.kept_at = task_.date;
+    record.is_image = is_image;
+    for (const std::string& name :
+         or_none(disk_.list(join({record.home, "/", kPrivateDirectory})))) {
+      record.id = name.substr(name.find('-') + 1);
+      record.id.resize(std::min(record.id.size(), record.id.find('.')));
+      if (name.starts_with("kept-") && is_kept_id(record.id) && !store_.read(record.id))
+        static_cast<void>(store_.write(record));
+    }
   }
 }
 

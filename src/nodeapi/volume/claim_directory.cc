@@ -30,7 +30,7 @@ void ClaimDirectory::mount_share(const port::NfsShare& share) {
   auto mount = [store = node::KeptStore(host_.node.ports.disk, host_.node.options), share] {
     return store.mount(share);
   };
-  const auto take = [this](Result<std::unique_ptr<port::NfsMount>> mounted) {
+  const auto take = [this](Result<std::unique_ptr<port::PrivateMount>> mounted) {
     if (!mounted) return listener_.on_directory_opened(mounted.error());
     if (share_ == nullptr) share_ = std::move(*mounted);
     listener_.on_directory_opened(share_->path());

@@ -43,7 +43,7 @@ class ClaimDirectory final : port::Alarm {
   Listener& listener_;
   std::string volume_;  // if it is replicated
   std::string user_;
-  std::unique_ptr<port::NfsMount> share_;  // if it is an NFS volume
+  std::unique_ptr<port::PrivateMount> share_;  // if it is an NFS volume
   Mono give_up_at_;
   std::unique_ptr<port::Timer> poll_;
   port::JobHandle jobs_;

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "node/image/node_images.h"
+#include "node/replication/kept_replicas.h"
 #include "node/volume/mount_table.h"
 #include "nodeapi/volume/mirror.h"
 #include "nodeapi/volume/sync_source.h"
@@ -36,6 +37,21 @@ Result<> copy_directory(const node::KeptStore& store,
   return mirror_claim(from, {to, verified, space}, MirrorPass::kFinal);
 }
 
+Result<> stage_copy(const node::KeptStore& store,
+                    const std::string& path,
+                    const RecoveryTarget& target) {
+  LocalPeer peer(store, path);
+  TRY(copy_directory(store, peer, *TRY(target.staging.open_copy()), target.space));
+  return target.staging.seal();
+}
+
+Result<> stage_replica(const node::KeptStore& store,
+                       const std::string& image,
+                       const RecoveryTarget& target) {
+  const std::unique_ptr<port::PrivateMount> mount = TRY(store.mount_image(image));
+  return stage_copy(store, mount->path() + node::kReplicaContent, target);
+}
+
 }  // namespace
 
 Result<> stage_kept_data(const node::KeptStore& store,
@@ -55,19 +71,21 @@ Result<> stage_kept_data(const node::KeptStore& store,
     if (!record) return gone;
     home = TRY(store.open_home(*record));
     if (!home.has_data(*record)) return gone;
+    if (record->is_image) return stage_replica(store, record->image_path(), target);
     source = record->path();
     is_on_claims_share = home.mount != nullptr && record->share.source == target.share.source;
   }
   const std::string path = join({home.path, "/", source});
-  if (!disk.stat(path)) return gone;
+  if (!disk.stat(path)) {
+    const std::string image = node::find_replica_image(store, id);
+    return image.empty() ? gone : stage_replica(store, image, target);
+  }
   if (is_on_claims_share || home.path == target.staging.home()) {
     if (!is_on_claims_share && target.staging.directory() != join({path, kStagingSuffix}))
       TRY(node::check_not_mounted(disk, path));
     return target.staging.seal(source);
   }
-  LocalPeer peer(store, path);
-  TRY(copy_directory(store, peer, *TRY(target.staging.open_copy()), target.space));
-  return target.staging.seal();
+  return stage_copy(store, path, target);
 }
 
 Result<> forget_taken_source(const node::KeptStore& store, const std::string& id) {

@@ -4,7 +4,10 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/search.h"
+#include "base/sort.h"
 #include "cluster/status_answer.h"
+#include "node/replication/kept_replicas.h"
 #include "node/volume/directory_size.h"
 #include "node/volume/state_job.h"
 #include "node/volume/stray_copies.h"
@@ -66,6 +69,12 @@ class InventoryJob : public node::StateJob {
       : StateJob(node),
         listener_(listener) {}
   virtual Result<std::string> answer() = 0;
+  // As of a claim that is newer than a restored backup.
+  bool is_orphaned_replica(const std::string& volume) {
+    return volume.starts_with("pvc-") && !contains(volume, "/") &&
+           !node::find_replica_image(store_, volume).empty() &&
+           facts_of(volume).place == node::VolumePlace::kAbsent;
+  }
 
  private:
   void run() final { body_ = answer(); }
@@ -86,11 +95,14 @@ class ListKeptJob final : public InventoryJob {
  private:
   Result<std::string> answer() override {
     std::vector<std::string> ids = TRY(store_.ids());
-    if (port::may_exist(store_.disk(), store_.storage_directory())) {
-      for (std::string& name : TRY(store_.disk().list(store_.storage_directory()))) {
+    for (const std::string& directory :
+         {store_.storage_directory(), store_.data_directory() + node::kReplicasDirectory}) {
+      if (!port::may_exist(store_.disk(), directory)) continue;
+      for (std::string& name : TRY(store_.disk().list(directory))) {
         if (name.starts_with("pvc-")) ids.push_back(std::move(name));
       }
     }
+    sort(ids);
     json::Tree tree;
     const json::Node items = tree.make_object().array("items");
     size_t examined = 0;
@@ -100,6 +112,8 @@ class ListKeptJob final : public InventoryJob {
         add_record(id, items);
       else if (const std::optional<node::StrayCopy> copy = find_stray_copy(store_, *this, id))
         add_item(items, id, copy->owner, copy->reason());
+      else if (is_orphaned_replica(id))
+        add_item(items, id, {}, "Orphaned");
       if (++examined < kKeptPageItems) continue;
       tree.root().object("metadata").set("continue", id);
       break;
@@ -129,6 +143,7 @@ class ListKeptJob final : public InventoryJob {
     const json::Node item = add_item(items, id, record->owner, record->reason);
     item.set("path", path);
     item.set("keptAt", record->kept_at);
+    if (record->is_image) item.set("replica", true);
     if (record->bytes) item.set("bytes", static_cast<int64_t>(*record->bytes));
     item.set("sequence", record->since.value_or(Duration{INT64_MAX}).ms());
     const Duration age = record->since && clock_ ? *clock_ - *record->since : Duration{};
@@ -149,6 +164,11 @@ class DiscardJob final : public InventoryJob {
  private:
   Result<std::string> answer() override {
     if (!is_transfer_source(id_)) TRY(store_.unpin(id_));
+    if (is_orphaned_replica(id_)) {
+      TRY(store_.check_not_pinned(id_));
+      TRY(store_.disk().remove_tree(node::ReplicaPaths(store_.data_directory(), {}, id_).data));
+      return std::string("{}");
+    }
     const node::KeptRecord record =
         TRY(store_.read(node::is_kept_id(id_) ? id_ : TRY(keep_stray())));
     TRY(store_.remove(record, TRY(store_.open_home(record))));

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# needs: tar
+# needs: tar mke2fs
 # Import names and keeps what it replaces, and respects disruption budgets. A deleted claim is recovered from a laptop.
 . "$TOP/tests/cluster/claims.sh"
 use_server 1
@@ -83,3 +83,13 @@ volume recover db
 equal "the recovered file" "$(note)" first
 equal "the claim" "$(claim_row db)" "h4 Bound"
 kc delete pvc db
+
+echo "-- A replica whose volume the cluster does not know is listed, recovered and discarded."
+mkdir -p "$WORK/h4/data/replicas/pvc-unknown"
+mke2fs -q -t ext4 -d root "$WORK/h4/data/replicas/pvc-unknown/7.img" 16M
+contains "kept data" "$(volume kept | grep pvc-unknown)" Orphaned
+create_claim found
+volume recover found pvc-unknown
+equal "the recovered file" "$(cat "$(directory_of found 4)/note")" second
+volume discard pvc-unknown
+equal "replicas" "$(ls "$WORK/h4/data/replicas")" ""

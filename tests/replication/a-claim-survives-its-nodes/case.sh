@@ -91,5 +91,17 @@ refuses "grow it" import_rows
 echo "== the claims are deleted"
 k delete statefulset/data pvc/data pvc/full
 await prints '' k get pv -o name
+volume() { "$CORACLE" volume "$@" --kubeconfig "$KUBECONFIG"; }
+kept_replicas() { volume kept | awk '$5 == "Deleted" {print $4 "/" $1}'; }
+equal "the replicas that are kept" "$(kept_replicas | wc -l)" 4
+
+echo "== a deleted claim comes back"
+volume recover data
+await prints InSync replication
+volume export data - | tar -xO --wildcards '*records' > records
+equal "acknowledged records that are missing" "$(comm -23 <(sort acknowledged) <(sort records) | head -n 3)" ''
+k delete pvc/data
+await prints '' k get pv -o name
+for id in $(kept_replicas); do volume discard "$id"; done
 for n in "$secondary" "$third"; do equal "what is left on device $n" "$(on "$n" 'ls /var/lib/coracle/replicas; losetup -a; grep cs: /proc/drbd; true')" ''; done
 echo "summary: $(wc -l < acknowledged) records; writes went on $failover s after a power cut; a resync received $received KiB"
