@@ -70,7 +70,8 @@ Result<> Claim::create(json::Node spec) {
 }
 
 json::Node Claim::node() const {
-  const json::Node preferred = volume()["spec"]["nfs"] ? find_node(preferred_node_) : json::Node();
+  const bool has_choice = volume()["spec"]["nfs"] || api::replication_of(volume());
+  const json::Node preferred = has_choice ? find_node(preferred_node_) : json::Node();
   if (preferred && api::is_served_by(volume(), preferred)) return preferred;
   return serving_node(nodes_.root, volume());
 }
