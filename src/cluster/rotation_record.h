@@ -46,7 +46,6 @@ struct RotationRecord {
     return phase != RotationPhase::kNone && phase != RotationPhase::kComplete;
   }
   bool has_replaced(std::string_view pin) const;
-  std::string signing_pin() const { return phase >= RotationPhase::kSwitching ? new_pin : old_pin; }
   // The names of the members that have not reached `wanted`.
   std::vector<std::string> behind(const std::vector<store::Member>& members,
                                   RotationPhase wanted) const;

@@ -62,12 +62,13 @@ class RevocationMerger {
     return changed_;
   }
 
-  Result<bool> predates_rotation(const Revocations& list) const {
+  uint64_t version() const { return version_; }
+  Result<RotationRecord> own_rotation() const {
     const Record record = TRY(find_record(std::string(kRotationRecord)));
     json::Tree tree;
-    return list.version > version_ && list.rotation.phase >= RotationPhase::kSwitching &&
-           read_rotation_record(api::parse_record(record.stored.object, tree)).new_pin !=
-               list.rotation.new_pin;
+    RotationRecord rotation = read_rotation_record(api::parse_record(record.stored.object, tree));
+    rotation.servers.clear();
+    return rotation;
   }
   Result<> replace_rotation(const RotationRecord& rotation) {
     return write(TRY(find_record(std::string(kRotationRecord))), rotation.text());
@@ -168,7 +169,7 @@ Result<> edit_store(Host host, const std::string& directory, const store::Vault&
 // The versions of two lists say nothing about their order if a restore lies between them.
 bool is_later(const RotationRecord& one, const RotationRecord& other) {
   if (one.new_pin == other.new_pin) return one.phase > other.phase;
-  return !other.has_replaced(one.signing_pin());
+  return !other.has_replaced(one.new_pin) && one.new_pin != other.old_pin;
 }
 
 }  // namespace
@@ -187,11 +188,13 @@ Result<RevocationMerge> merge_revocations(Host host,
       if (system && list.cluster == system->object->uid()) lists.push_back(std::move(list));
     }
     sort(lists, [](const Revocations& a, const Revocations& b) { return a.version < b.version; });
+    const RotationRecord own = merged.rotation = TRY(merger.own_rotation());
     for (const Revocations& list : lists) {
       if (list.rotation.phase == RotationPhase::kNone || !is_later(list.rotation, merged.rotation))
         continue;
       merged.rotation = list.rotation;
-      merged.is_rotation_later = TRY(merger.predates_rotation(list));
+      merged.is_rotation_later =
+          list.version > merger.version() && list.rotation.new_pin != own.new_pin;
     }
     merged.lists = lists.size();
     merged.changed = TRY(merger.merge(lists));

@@ -14,7 +14,7 @@ namespace coracle::cluster {
 struct RevocationMerge {
   size_t lists = 0;         // texts of the backup's cluster; those of other clusters are ignored
   size_t changed = 0;       // users, nodes and join tokens for which the backup knew less
-  RotationRecord rotation;  // the latest in those lists; it is not applied
+  RotationRecord rotation;  // the latest in the backup and those lists; it is not applied
   bool is_rotation_later = false;  // It began after the backup.
 };
 

@@ -24,6 +24,7 @@ cp "$WORK/h6/data/pki/secrets.key" old.key
 
 for _ in 1 2; do
   on 6 certificate rotate-ca
+  [ -e overlap.backup ] || on 6 backup "$PWD/overlap.backup"
   eventually 60 on 6 certificate rotate-ca --finish
 done
 eventually 20 grep -F '\"phase\":\"complete\"' "$WORK/h6/data/revocations.json"
@@ -53,6 +54,17 @@ refuses "the CA was rotated after this backup" restore_on 7
 contains "the report" "$(restore_on 7 --new-ca)" "created new CAs"
 start_server 7
 export KUBECONFIG=$WORK/h7/kubeconfig
+eventually 20 is_ready 7
+equal "the thief" "$(code 7 --cert stolen.pem) $(code 7 -H "Authorization: Bearer $stolen_token")" "000 401"
+eventually 30 is_complete 7
+! cmp -s old.key "$WORK/h7/data/pki/secrets.key" || fail "the stolen key still encrypts new Secrets"
+stop_daemon 7
+
+echo "-- A backup from the overlap does not bring the overlap back."
+rm -r "$WORK/h7/data"
+mv overlap.backup old.backup
+contains "the report" "$(restore_on 7)" "completed the rotation"
+start_server 7
 eventually 20 is_ready 7
 equal "the thief" "$(code 7 --cert stolen.pem) $(code 7 -H "Authorization: Bearer $stolen_token")" "000 401"
 eventually 30 is_complete 7
