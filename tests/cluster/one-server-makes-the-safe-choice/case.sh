@@ -39,7 +39,7 @@ refuses "cannot be enforced" pod picky '"nodeName": "h6", "affinity": {"podAntiA
   [{"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchExpressions": [{"key": "a", "operator": "In", "values": ['"$values"']}]}}]}}'
 k create namespace counted
 k -n counted create quota few --hard example.com/gpu=1,services.nodeports=0,count/leases.coordination.k8s.io=1,count/events=1
-refuses "would count nothing" k -n counted create quota none --hard count/deployments=1
+for name in deployments deployment.apps nodes; do refuses "would count nothing" k -n counted create quota none --hard "count/$name=1"; done
 over_quota() { refuses "exceeded quota" k -n counted create -f - <<< "$1"; }
 over_quota '{apiVersion: v1, kind: Pod, metadata: {name: gpu}, spec: {automountServiceAccountToken: false, containers: [{name: a, image: a, resources: {limits: {example.com/gpu: 2}}}]}}'
 over_quota '{apiVersion: v1, kind: Service, metadata: {name: a}, spec: {type: LoadBalancer, allocateLoadBalancerNodePorts: false, ports: [{port: 80, nodePort: 30080}]}}'

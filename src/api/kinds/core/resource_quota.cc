@@ -97,14 +97,24 @@ void prepare(json::Node quota, json::Node old) {
   quota.object("status");
 }
 
-// A name without a group means the core group, which no definition can extend.
+// Definitions can come later, but only in groups of their own, which have a dot.
 void check_counted_resource(std::string_view name, std::string_view path, Errors& errors) {
   if (!name.starts_with("count/")) return;
-  const std::string_view plural = name.substr(name.find('/') + 1);
-  if (plural.find('.') != std::string_view::npos || find_kind("", "v1", plural) != nullptr) return;
-  errors.invalid(
-      path, name,
-      "would count nothing; write it as count/RESOURCE.GROUP, such as count/deployments.apps");
+  const std::string_view resource = name.substr(name.find('/') + 1);
+  const std::string_view plural = resource.substr(0, resource.find('.'));
+  const std::string_view group = resource.substr(std::min(resource.size(), plural.size() + 1));
+  bool may_be_custom = group.find('.') != std::string_view::npos;
+  for (const std::span<const Kind* const> kinds : {all_kinds(), twin_kinds()}) {
+    for (const Kind* kind : kinds) {
+      if (kind->group != group) continue;
+      if (kind->plural == plural && kind->namespaced) return;
+      may_be_custom = may_be_custom && kind->is_custom;
+    }
+  }
+  if (!may_be_custom)
+    errors.invalid(path, name,
+                   "would count nothing; name a resource of a namespace as count/RESOURCE.GROUP, "
+                   "such as count/deployments.apps");
 }
 
 void check_name(std::string_view name, std::string_view path, Errors& errors) {
