@@ -255,6 +255,14 @@ bool LabelSelector::matches(json::Node labels) const {
   return true;
 }
 
+std::vector<std::span<const std::string>> LabelSelector::required_values() const {
+  std::vector<std::span<const std::string>> all;
+  for (const Requirement& requirement : requirements_) {
+    if (requirement.op == Operator::kIn) all.emplace_back(requirement.values);
+  }
+  return all;
+}
+
 std::string LabelSelector::text() const {
   std::vector<std::string> parts;
   for (const Requirement& r : requirements_) {

@@ -14,6 +14,7 @@
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/pieces.h"
 #include "base/sort.h"
 #include "json/writer.h"
 
@@ -28,6 +29,7 @@ struct Clause {
   std::string_view group;
   std::string_view version;
   double quality = 1;
+  bool drops_managers = false;
 };
 
 double quality_of(std::string_view text) {
@@ -46,7 +48,7 @@ double quality_of(std::string_view text) {
 Clause read_clause(std::string_view text) {
   Clause clause;
   bool first = true;
-  for (std::string_view part : split(text, ';')) {
+  for (std::string_view part : Pieces(text, ';')) {
     part = trim(part);
     if (first) clause.type = part;
     first = false;
@@ -57,6 +59,7 @@ Clause read_clause(std::string_view text) {
     if (name == "as") clause.as = value;
     if (name == "g") clause.group = value;
     if (name == "v") clause.version = value;
+    if (name == "drop") clause.drops_managers = value == "metadata.managedFields";
     if (name == "q") clause.quality = quality_of(value);
   }
   return clause;
@@ -65,8 +68,11 @@ Clause read_clause(std::string_view text) {
 std::vector<Clause> read_accept(std::string_view header) {
   std::vector<Clause> clauses;
   if (trim(header).empty()) header = "*/*";
-  for (std::string_view text : split(header, ','))
+  for (std::string_view text : Pieces(header, ',')) {
+    constexpr size_t kClausesMax = 256;  // Later ones are ignored.
+    if (clauses.size() == kClausesMax) break;
     clauses.push_back(read_clause(text));
+  }
   sort(clauses, [](const Clause& a, const Clause& b) { return a.quality > b.quality; });
   return clauses;
 }
@@ -112,6 +118,7 @@ std::optional<Format> preferred_format(const Request& request, bool offers_proto
   for (const Clause& clause : read_accept(request.http.header("accept"))) {
     Format format;
     if (!read_shape(clause, format)) continue;
+    format.managers = !clause.drops_managers;
     format.protobuf =
         offers_protobuf && clause.type == kProtobuf && has_protobuf(request, format.shape);
     if (format.protobuf || is_json(clause.type)) return format;
@@ -131,7 +138,7 @@ Result<Format> negotiate(const Request& request, bool offers_protobuf) {
   const std::optional<Format> preferred = preferred_format(request, offers_protobuf);
   if (!preferred) return refuse(offers_protobuf && has_protobuf(request, Shape::kObject));
   Format format = *preferred;
-  format.managers = request.user.node().empty();
+  format.managers = format.managers && request.user.node().empty();
   if (format.shape != Shape::kTable) return format;
   const std::string& include = request.options.include_object;
   if (include == "Object") {
@@ -251,7 +258,9 @@ void append_partial(std::string& out, const View& view, bool beta) {
 
 void append_row(std::string& out, const View& stored, Format format, Wall now) {
   const std::string whole = completed(stored);
-  const View view{stored.kind, whole.empty() ? stored.text : whole, stored.version};
+  const std::string_view text = whole.empty() ? stored.text : whole;
+  const std::string bare = format.managers ? std::string() : api::without_managers(text);
+  const View view{stored.kind, bare.empty() ? text : bare, stored.version};
   json::Tree tree;
   const Result<json::Node> parsed = tree.parse(view.text);
   const json::Node object = parsed ? *parsed : json::Node();

@@ -5,6 +5,7 @@
 #include <array>
 
 #include "base/bytes.h"
+#include "base/pieces.h"
 #include "http/message.h"
 
 namespace coracle::apiserver {
@@ -64,7 +65,7 @@ std::optional<HealthReport> report_health(const Health& health,
   for (const auto& [name, value] : parameters) {
     is_verbose = is_verbose || name == "verbose";
     if (name != "exclude" || !check.empty()) continue;
-    for (const std::string_view each : split(value, ','))
+    for (const std::string_view each : Pieces(value, ','))
       excluded.push_back(trim(each));
   }
   HealthReport report{true, {}};

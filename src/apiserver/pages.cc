@@ -10,6 +10,7 @@
 #include "apiserver/openapi_v2.h"
 #include "apiserver/server.h"
 #include "base/bytes.h"
+#include "base/pieces.h"
 #include "json/writer.h"
 #include "pki/token.h"
 
@@ -38,7 +39,7 @@ std::string parameter(const Request& request, std::string_view wanted) {
 
 // If-None-Match: a list of quoted tags, or *.
 bool tag_matches(std::string_view header, std::string_view tag) {
-  for (std::string_view candidate : split(header, ',')) {
+  for (std::string_view candidate : Pieces(header, ',')) {
     candidate = trim(candidate);
     if (candidate.starts_with("W/")) candidate.remove_prefix(2);
     if (candidate == tag || candidate == "*") return true;

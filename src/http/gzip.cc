@@ -5,12 +5,13 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/pieces.h"
 #include "http/syntax.h"
 
 namespace coracle::http {
 
 bool accepts_gzip(std::string_view accept_encoding) {
-  for (std::string_view each : split(accept_encoding, ',')) {
+  for (std::string_view each : Pieces(accept_encoding, ',')) {
     const size_t semicolon = each.find(';');
     if (!is_same_ignoring_case(trim(each.substr(0, semicolon)), "gzip")) continue;
     if (semicolon == each.npos) return true;

@@ -79,8 +79,9 @@ Refusal RequestParser::read_head() {
 
 // method SP request-target SP HTTP-version
 Refusal RequestParser::read_request_line(std::string_view line) {
+  if (std::ranges::count(line, ' ') != 2) return {400, "malformed request line"};
   const std::vector<std::string_view> words = split(line, ' ');
-  if (words.size() != 3 || !is_version(words[2])) return {400, "malformed request line"};
+  if (!is_version(words[2])) return {400, "malformed request line"};
   const MethodKind kind = method_kind(words[0]);
   if (kind == MethodKind::kMalformed) return {400, "malformed method"};
   if (words[2] != "HTTP/1.1" && words[2] != "HTTP/1.0")

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/pieces.h"
 #include "http/message.h"
 
 namespace coracle::http {
@@ -64,12 +65,17 @@ bool is_path_character(char c) {
          c != '?';
 }
 
+constexpr ptrdiff_t kPathSegmentsMax = 1024;
+constexpr ptrdiff_t kQueryParametersMax = 33'000;  // Each argument of an exec is one.
+
 Error bad_target(const char* why) {
   return fail(Code::kBadRequest, std::string("request target: ") + why);
 }
 
 // `path` starts with '/'.
 Result<> check_segments(std::string_view path) {
+  if (std::ranges::count(path, '/') > kPathSegmentsMax)
+    return bad_target("over 1024 path segments");
   const std::vector<std::string_view> segments = split(path.substr(1), '/');
   for (size_t i = 0; i < segments.size(); i++) {
     if (segments[i].empty() && i + 1 < segments.size()) return bad_target("empty path segment");
@@ -96,7 +102,7 @@ bool is_same_ignoring_case(std::string_view a, std::string_view b) {
 }
 
 bool lists(std::string_view header_value, std::string_view element) {
-  for (std::string_view each : split(header_value, ',')) {
+  for (std::string_view each : Pieces(header_value, ',')) {
     if (is_same_ignoring_case(trim(each), element)) return true;
   }
   return false;
@@ -135,6 +141,8 @@ Result<Target> parse_target(std::string_view target) {
   TRY(check_segments(out.path));
   if (mark == target.npos) return out;
   out.query = target.substr(mark + 1);
+  if (std::ranges::count(out.query, '&') >= kQueryParametersMax)
+    return bad_target("over 33000 query parameters");
   for (char c : out.query) {
     const auto byte = static_cast<unsigned char>(c);
     if (byte <= 0x20 || byte >= 0x7f || c == '#') return bad_target("forbidden character in query");
@@ -153,7 +161,8 @@ std::vector<std::pair<std::string, std::string>> parse_query(std::string_view qu
     return out;
   };
   std::vector<std::pair<std::string, std::string>> out;
-  for (std::string_view each : split(query, '&')) {
+  if (!query.empty()) out.reserve(static_cast<size_t>(std::ranges::count(query, '&')) + 1);
+  for (std::string_view each : Pieces(query, '&')) {
     if (each.empty()) continue;
     const size_t equals = each.find('=');
     const std::string_view value =

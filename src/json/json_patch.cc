@@ -44,6 +44,8 @@ Result<Tokens> tokens_of(Node operation, std::string_view member) {
   Tokens tokens;
   const std::string_view text = pointer.string();
   if (!text.empty() && text[0] != '/') return fail(Code::kInvalid, "a path must start with '/'");
+  if (static_cast<size_t>(std::ranges::count(text, '/')) > limits::kJsonDepthMax)
+    return fail(Code::kInvalid, "a path is deeper than the limit of 256 levels");
   if (text.find('\0') != std::string_view::npos) return fail(Code::kInvalid, "NUL in a path");
   for (size_t i = 0; i < text.size(); i++) {
     const std::string_view pair = text.substr(i, 2);

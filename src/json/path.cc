@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "json/path.h"
 
+#include <algorithm>
+
 #include "base/bytes.h"
+#include "base/limits.h"
 
 namespace coracle::json {
 
@@ -29,6 +32,8 @@ Result<std::vector<std::string>> parse_pointer(std::string_view text) {
   std::vector<std::string> tokens;
   if (text.empty()) return tokens;
   if (text[0] != '/') return fail(Code::kBadRequest, "JSON pointer must start with '/'");
+  if (static_cast<size_t>(std::ranges::count(text, '/')) > limits::kJsonDepthMax)
+    return fail(Code::kBadRequest, "JSON pointer is deeper than the limit of 256 levels");
   for (const std::string_view part : split(text.substr(1), '/')) {
     auto token = decode(part);
     if (!token) return fail(Code::kBadRequest, "JSON pointer has '~' without '0' or '1'");

@@ -178,7 +178,8 @@ Result<> Authenticator::impersonate(Request& request) {
     return fail(Code::kBadRequest,
                 "requested impersonation of groups, uid or extra without impersonating a user");
   }
-  const std::vector<std::string_view> parts = split(user.name, ':');
+  std::vector<std::string_view> parts;
+  if (std::ranges::count(user.name, ':') == 3) parts = split(user.name, ':');
   if (parts.size() == 4 && parts[0] == "system" && parts[1] == "serviceaccount" &&
       user.groups.empty()) {
     user.groups = {"system:serviceaccounts", join({"system:serviceaccounts:", parts[2]})};

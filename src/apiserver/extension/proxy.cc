@@ -20,7 +20,8 @@ struct Named {
 };
 
 Result<Named> read_name(const Request& request) {
-  const std::vector<std::string_view> parts = split(request.name, ':');
+  std::vector<std::string_view> parts;
+  if (std::ranges::count(request.name, ':') < 3) parts = split(request.name, ':');
   Named named;
   if (parts.size() == 1) named = {{}, parts[0], {}};
   if (parts.size() == 2) named = {{}, parts[0], parts[1]};
