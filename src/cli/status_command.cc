@@ -9,6 +9,7 @@
 #include "cli/cli.h"
 #include "cli/data_disk_report.h"
 #include "cli/json_output.h"
+#include "cli/paged_list.h"
 #include "cli/printable.h"
 #include "cli/status_device.h"
 #include "cli/status_json.h"
@@ -21,7 +22,8 @@ namespace coracle::cli {
 
 namespace {
 
-constexpr const char* kTable = "application/json;as=Table;v=v1;g=meta.k8s.io";
+constexpr const char* kTable =
+    "application/json;as=Table;v=v1;g=meta.k8s.io;drop=metadata.managedFields";
 
 std::string cell_text(json::Node cell) {
   if (cell.is_string()) return printable(cell.string());
@@ -75,13 +77,13 @@ void print_lines(const Lines& lines) {
 }
 
 Result<> show(ApiSession& session, const std::string& path, bool with_namespace) {
-  const std::string text = TRY(session.get(path, {}, kTable));
-  json::Tree tree;
-  const json::Node table = TRY(tree.parse(text));
-  if (table["rows"].size() == 0)
-    print("(none)\n");
-  else
-    print_lines(table_lines(table, with_namespace));
+  Lines lines;
+  for (PagedList list(session, {path, with_namespace ? "" : "includeObject=None", kTable});
+       TRY(list.next());) {
+    const Lines page = table_lines(list.page(), with_namespace);
+    lines.insert(lines.end(), page.begin() + (lines.empty() ? 0 : 1), page.end());
+  }
+  print_lines(lines.size() > 1 ? lines : Lines{{"(none)"}});
   return {};
 }
 

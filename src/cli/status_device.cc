@@ -80,10 +80,12 @@ std::string node_problems(json::Node node) {
   for (const json::Node condition : node["status"]["conditions"]) {
     const std::string_view type = condition["type"].string();
     const std::string_view status = condition["status"].string();
-    const bool names_problem =
-        type.ends_with("Pressure") || type.ends_with("Unavailable") || type.ends_with("Degraded") ||
-        has_word("StoreDamaged BackupFailed BackupUploadFailed BackupWarning OptionsIgnored", ' ',
-                 type);
+    const bool names_problem = type.ends_with("Pressure") || type.ends_with("Unavailable") ||
+                               type.ends_with("Degraded") ||
+                               has_word(
+                                   "MemoryShort ControllersPaused StoreDamaged BackupFailed "
+                                   "BackupUploadFailed BackupWarning OptionsIgnored",
+                                   ' ', type);
     const bool is_bad = type == "Ready" ? status != "True" : status == "True" && names_problem;
     if (!is_bad) continue;
     std::string title(type == "Ready" ? "NotReady" : type);

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "cli/api_session.h"
 #include "cli/json_output.h"
+#include "cli/paged_list.h"
 #include "cli/status_device.h"
 #include "control/agent_status.h"
 #include "control/control.h"
@@ -80,22 +81,15 @@ void summarize_pod(json::Node pod, json::Node out) {
 
 using Summarize = void (*)(json::Node object, json::Node out);
 
-// Reads in pages, because the parser limits the size of a document.
 Result<> append_summaries(ApiSession& session,
                           const std::string& path,
                           Summarize summarize,
                           json::Node out) {
-  constexpr std::string_view kFirstPage = "limit=50";
-  for (std::string query(kFirstPage);;) {
-    const std::string text = TRY(session.get(path, query));
-    json::Tree tree;
-    const json::Node page = TRY(tree.parse(text).with(path));
-    for (const json::Node object : page["items"])
+  for (PagedList list(session, {path}); TRY(list.next());) {
+    for (const json::Node object : list.items())
       summarize(object, out.append_object());
-    const std::string_view next = page["metadata"]["continue"].string();
-    if (next.empty()) return {};
-    query = std::string(kFirstPage) + "&continue=" + http::percent_encode(next);
   }
+  return {};
 }
 
 Result<> add_objects(port_linux::Machine& machine, const Config& config, json::Node report) {

@@ -4,6 +4,7 @@
 #include "cli/api_session.h"
 #include "cli/cli.h"
 #include "cli/json_output.h"
+#include "cli/paged_list.h"
 #include "cli/status_device.h"
 #include "cluster/join/bootstrap_token.h"
 #include "pki/join_token.h"
@@ -76,10 +77,14 @@ void print_tokens_json(json::Node secrets, Wall now) {
 }
 
 Result<> list(const Config& config, port_linux::Machine& machine, ApiSession& session) {
-  const std::string text = TRY(
-      session.get(std::string(kSecrets), "fieldSelector=type%3Dbootstrap.kubernetes.io%2Ftoken"));
   json::Tree tree;
-  const json::Node answer = TRY(tree.parse(text));
+  const json::Node answer = tree.make_object();
+  for (PagedList pages(session, {std::string(kSecrets),
+                                 "fieldSelector=type%3Dbootstrap.kubernetes.io%2Ftoken"});
+       TRY(pages.next());) {
+    for (const json::Node secret : pages.items())
+      answer.array("items").append(secret);
+  }
   const std::string authority = TRY(session.get("/coracle/v1/authority"));
   json::Tree authority_tree;
   const Wall now = cluster_time(TRY(authority_tree.parse(authority)), machine);

@@ -5,6 +5,7 @@
 #include "cli/api_session.h"
 #include "cli/cli.h"
 #include "cli/json_output.h"
+#include "cli/paged_list.h"
 #include "cli/printable.h"
 
 namespace coracle::cli {
@@ -37,20 +38,21 @@ void print_update_plan(json::Node status) {
 Result<int> run_update(const Arguments& arguments) {
   port_linux::Machine machine;
   const auto session = TRY(ApiSession::open(machine, arguments.config));
-  const Result<std::string> text = session->get("/apis/coracle.io/v1/updateplans");
-  if (session->status() == 404)
-    return fail(Code::kUnavailable, "this server's release has no update plans");
-  if (!text) return text.error();
   json::Tree tree;
-  const json::Node list = TRY(tree.parse(*text));
   const std::string_view wanted =
       arguments.positional.size() > 1 ? std::string_view(arguments.positional[1]) : "";
   const json::Node report = tree.detached_object();
   const json::Node plans = report.array("items");
-  for (const json::Node plan : list["items"]) {
-    const json::Node name = plan["metadata"]["name"];
-    if (wanted.empty() || name.string() == wanted)
-      plans.append(plan.object("status")).prepend("name", name);
+  for (PagedList list(*session, {"/apis/coracle.io/v1/updateplans"});;) {
+    const Result<bool> has_page = list.next();
+    if (session->status() == 404)
+      return fail(Code::kUnavailable, "this server's release has no update plans");
+    if (!TRY(Result<bool>(has_page))) break;
+    for (const json::Node plan : list.items()) {
+      const json::Node name = plan["metadata"]["name"];
+      if (wanted.empty() || name.string() == wanted)
+        plans.append(plan.object("status")).prepend("name", name);
+    }
   }
   if (plans.size() == 0 && !wanted.empty())
     return fail(Code::kNotFound, join({"there is no update plan \"", wanted, "\""}));

@@ -37,6 +37,7 @@ Result<> plan_version(const Request& request, uint64_t newest, ListPlan& plan) {
     }
     const ContinueToken token = TRY(decode_continue(options.continue_token));
     plan.continued = true;
+    plan.remaining = token.remaining;
     plan.after = TRY(continued_key(request, token));
     if (is_expired(token, plan)) return fail(Code::kExpired, {});
     if (token.version > 0 && token.server == plan.server) plan.began = token.began;
@@ -132,6 +133,7 @@ std::string encode_continue(const ContinueToken& token) {
   out.value(std::string_view(token.after + "!"));
   out.member("server", token.server);
   out.member("began", token.began);
+  if (token.remaining > 0) out.member("remaining", token.remaining);
   out.end_object();
   return base64url(text);
 }
@@ -163,7 +165,8 @@ Result<ContinueToken> decode_continue(std::string_view text) {
   if (version == 0 || version < -1) return refused("incorrect encoded start resourceVersion");
   if (start.size() < 2 || !start.ends_with('!')) return refused("encoded start key is not valid");
   return ContinueToken{version, std::string(start.substr(0, start.size() - 1)),
-                       (*parsed)["server"].integer(), (*parsed)["began"].integer()};
+                       (*parsed)["server"].integer(), (*parsed)["began"].integer(),
+                       (*parsed)["remaining"].integer()};
 }
 
 Result<Next> list_objects(Parts& parts, Exchange& exchange) {

@@ -26,10 +26,11 @@ Result<> check_not_in_future(uint64_t version, uint64_t newest);
 // The `continue` token: base64url of {"v":"meta.k8s.io/v1","rv":7,"start":"default/web!"} ("!":
 // after that key), with who made the first page and when.
 struct ContinueToken {
-  int64_t version = 0;  // -1: go on at the newest version
-  std::string after;    // key below the list's prefix
-  int64_t server = 0;   // only its clock knows `began`
-  int64_t began = 0;    // seconds
+  int64_t version = 0;    // -1: go on at the newest version
+  std::string after;      // key below the list's prefix
+  int64_t server = 0;     // only its clock knows `began`
+  int64_t began = 0;      // seconds
+  int64_t remaining = 0;  // objects after it, so that no later page counts them; 0: not known
 };
 std::string encode_continue(const ContinueToken& token);
 Result<ContinueToken> decode_continue(std::string_view text);

@@ -78,12 +78,17 @@ std::string ListStream::tail_metadata() const {
   if (more_) {
     const std::string prefix = api::storage_prefix(*exchange_.request.kind);
     const std::string below = last_key_.substr(prefix.size());
-    out.member("continue", std::string_view(encode_continue({static_cast<int64_t>(version_), below,
-                                                             plan_.server, plan_.began})));
-    const Result<uint64_t> rest = parts_.store.count(plan_.prefix, last_key_);
-    if (plan_.selection.everything() && rest && *rest > 0) {
-      out.member("remainingItemCount", static_cast<int64_t>(*rest));
+    int64_t remaining = std::max<int64_t>(plan_.remaining, 0) - static_cast<int64_t>(items_);
+    if (!plan_.selection.everything()) {
+      remaining = 0;
+    } else if (remaining <= 0) {
+      const Result<uint64_t> rest = parts_.store.count(plan_.prefix, last_key_);
+      remaining = rest ? static_cast<int64_t>(*rest) : 0;
     }
+    out.member("continue",
+               std::string_view(encode_continue(
+                   {static_cast<int64_t>(version_), below, plan_.server, plan_.began, remaining})));
+    if (remaining > 0) out.member("remainingItemCount", remaining);
   }
   out.end_object();
   return text;

@@ -23,6 +23,7 @@ struct ListPlan {
   bool continued = false;
   int64_t server = 0;  // see ContinueToken
   int64_t began = 0;
+  int64_t remaining = 0;  // as in the ContinueToken
 };
 
 // Protobuf says first how long all is: what follows the first chunk is read twice, to measure

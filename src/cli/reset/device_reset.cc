@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::string_view kMarkerPrefix = "reset-";
 constexpr std::string_view kRunFiles =
-    "pods logs paused quarantine devices.json daemon-status daemon.log coracle.log";
+    "pods logs paused quarantine memory-kills devices.json daemon-status daemon.log coracle.log";
 
 std::vector<std::string> entries(port::Disk& disk, const std::string& directory) {
   Result<std::vector<std::string>> names = disk.list(directory);

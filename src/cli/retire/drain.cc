@@ -28,20 +28,15 @@ std::string pod_name(json::Node pod) {
 template <class Visit>
 Result<> for_each_movable_pod(const Retirement& retirement, Visit visit) {
   const std::string selector = "spec.nodeName=" + retirement.name;
-  std::string next;
-  do {
-    const std::string text = TRY(retirement.api.session().get(
-        "/api/v1/pods", join({"limit=50&fieldSelector=", http::percent_encode(selector),
-                              "&continue=", http::percent_encode(next)})));
-    json::Tree tree;
-    const json::Node page = TRY(tree.parse(text));
-    for (const json::Node pod : page["items"]) {
+  for (PagedList list(retirement.api.session(),
+                      {"/api/v1/pods", "fieldSelector=" + http::percent_encode(selector)});
+       TRY(list.next());) {
+    for (const json::Node pod : list.items()) {
       if (!api::has_ended(pod) && controller_kind(pod) != "DaemonSet" &&
           controller_kind(pod) != "Node")
         TRY(visit(pod));
     }
-    next = page["metadata"]["continue"].string();
-  } while (!next.empty());
+  }
   return {};
 }
 

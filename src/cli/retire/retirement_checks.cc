@@ -89,8 +89,8 @@ Result<> check_quorum(Retirement& retirement) {
 Result<std::string> check_claims(const Retirement& retirement) {
   VolumeApi& api = retirement.api;
   std::string claims;
-  for (Document page; TRY(api.next_page("/api/v1/persistentvolumes", page));) {
-    for (const json::Node volume : page.root["items"]) {
+  for (PagedList page(api.session(), {"/api/v1/persistentvolumes"}); TRY(page.next());) {
+    for (const json::Node volume : page.items()) {
       if (!has_only_copy(retirement, volume) || !is_wanted(api, volume)) continue;
       const json::Node claim = volume["spec"]["claimRef"];
       claims += join({"\n  ", claim["namespace"].string("the volume "), claim ? "/" : "",
@@ -100,11 +100,12 @@ Result<std::string> check_claims(const Retirement& retirement) {
   }
   // Data that never expire are those which the store has lost. A node that does not answer keeps
   // them by itself.
-  for (Document page; retirement.is_up;) {
-    const Result<bool> has_page = api.next_page(volume_route(retirement.name, "-", "kept"), page);
+  for (PagedList page(api.session(), {volume_route(retirement.name, "-", "kept")});
+       retirement.is_up;) {
+    const Result<bool> has_page = page.next();
     if (!has_page && api.session().status() == 403) return has_page.error();
     if (!has_page || !*has_page) break;
-    for (const json::Node kept : page.root["items"]) {
+    for (const json::Node kept : page.items()) {
       if (!kept["secondsLeft"])
         claims += join({"\n  ", printable(std::string(kept["id"].string())),
                         " (kept data: use `coracle volume recover` or `discard`)"});

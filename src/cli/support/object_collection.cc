@@ -2,6 +2,7 @@
 #include "cli/support/object_collection.h"
 
 #include "base/bytes.h"
+#include "cli/paged_list.h"
 #include "cli/status_device.h"
 
 namespace coracle::cli {
@@ -31,29 +32,17 @@ struct CollectedResource {
   std::vector<std::string> objects = {};
 };
 
-// Version 0 is served without a quorum too. A page that the parser refuses is asked for in parts.
 Result<> read_resource(ApiSession& session,
                        const std::string& path,
                        Redactor& redactor,
                        CollectedResource& into) {
-  std::string position = "resourceVersion=0";
-  for (size_t limit = 256;;) {
-    const std::string text =
-        TRY(session.get(path, join({"limit=", std::to_string(limit), "&", position})));
-    json::Tree tree;
-    if (Result<json::Node> parsed = tree.parse(text); !parsed) {
-      if ((limit /= 4) == 0) return std::move(parsed).error();
-      if (into.objects.empty()) position = "continue=";
-      continue;
-    }
-    for (const json::Node object : tree.root()["items"]) {
+  for (PagedList list(session, {.path = path, .may_be_stale = true}); TRY(list.next());) {
+    for (const json::Node object : list.items()) {
       redactor.remove_values(into.name, object);
       into.objects.push_back(json::write(object));
     }
-    const std::string_view next = tree.root()["metadata"]["continue"].string();
-    if (next.empty()) return {};
-    position = "continue=" + http::percent_encode(next);
   }
+  return {};
 }
 
 std::string reason_and_message(json::Node holder, std::string_view otherwise) {

@@ -38,7 +38,7 @@ Claim::Claim(VolumeApi& api, std::string_view ns, std::string name)
 
 Result<> Claim::load() {
   TRY(api_.get(path_, claim_));
-  if (!nodes_.root) TRY(api_.get("/api/v1/nodes", nodes_));
+  if (!nodes_.root) TRY(api_.get_nodes(nodes_));
   const std::string_view phase = claim_.root["status"]["phase"].string();
   if (phase == "Lost") return refused({"the claim has lost its volume; create the claim again"});
   if (phase != "Bound") return {};
@@ -50,9 +50,9 @@ Result<> Claim::load() {
                         ? "; give the PersistentVolume a nodeAffinity that names its node"
                         : ""});
   // A node on which a Pod has mounted the share is known to have an NFS client.
-  for (Document page; volume()["spec"]["nfs"] && preferred_node_.empty() &&
-                      TRY(api_.next_page(namespace_path_ + "/pods", page));) {
-    for (const json::Node pod : page.root["items"]) {
+  for (PagedList page(api_.session(), {namespace_path_ + "/pods"});
+       volume()["spec"]["nfs"] && preferred_node_.empty() && TRY(page.next());) {
+    for (const json::Node pod : page.items()) {
       if (api::is_bound_user(pod, name_) && api::has_mounted_volumes(pod))
         prefer_node(pod["spec"]["nodeName"].string());
     }
@@ -132,8 +132,8 @@ Result<> Claim::check_target(std::string_view node, bool is_forced) {
     return refused({"only volumes of the local-path provisioner can change their node"});
   Document answer;
   TRY(api_.get_status(node, name_, answer));
-  for (Document page; TRY(api_.next_page(namespace_path_ + "/pods", page));) {
-    for (const json::Node pod : page.root["items"]) {
+  for (PagedList page(api_.session(), {namespace_path_ + "/pods"}); TRY(page.next());) {
+    for (const json::Node pod : page.items()) {
       note_mount_paths(pod);
       if (!is_forced && api::is_bound_user(pod, name_) && !pod["metadata"]["deletionTimestamp"])
         TRY(check_pod(pod, target));

@@ -25,8 +25,8 @@ struct KeptList {
 };
 
 Result<> add_kept_data(VolumeApi& api, std::string_view node, json::Node items) {
-  for (Document page; TRY(api.next_page(volume_route(node, "-", "kept"), page));) {
-    for (const json::Node found : page.root["items"]) {
+  for (PagedList page(api.session(), {volume_route(node, "-", "kept")}); TRY(page.next());) {
+    for (const json::Node found : page.items()) {
       const json::Node item = items.append(found);
       item.set("node", node);
       const json::Node bytes = item["bytes"];
@@ -39,8 +39,8 @@ Result<> add_kept_data(VolumeApi& api, std::string_view node, json::Node items) 
 }
 
 Result<> read_kept_list(VolumeApi& api, KeptList& list) {
-  for (Document page; TRY(api.next_page("/api/v1/nodes", page));) {
-    for (const json::Node node : page.root["items"]) {
+  for (PagedList page(api.session(), {"/api/v1/nodes"}); TRY(page.next());) {
+    for (const json::Node node : page.items()) {
       const bool is_ready = is_node_ready(node);
       Result<> added = is_ready ? add_kept_data(api, object_name(node), list.items)
                                 : refused({"it is not ready"});

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include <map>
+
 #include "api/conditions.h"
 #include "api/pod/claims.h"
 #include "api/storage/data_history.h"
@@ -41,8 +43,7 @@ std::string claim_state(json::Node claim, json::Node volume, json::Node node) {
   return state;
 }
 
-void describe_claim(json::Node item, json::Node claim, json::Node volume, json::Node nodes) {
-  const json::Node node = serving_node(nodes, volume);
+void describe_claim(json::Node item, json::Node claim, json::Node volume, json::Node node) {
   item.set("namespace", claim["metadata"]["namespace"].string());
   item.set("name", object_name(claim));
   item.set("class", api::storage_class_of(claim));
@@ -60,20 +61,30 @@ void describe_claim(json::Node item, json::Node claim, json::Node volume, json::
 
 Result<> list_claims(VolumeApi& api, const Config& config) {
   const std::string ns = http::percent_encode(config.claim_namespace);
-  Document claims;
-  Document volumes;
   Document nodes;
-  TRY(api.get(join({"/api/v1", ns.empty() ? "" : "/namespaces/", ns, "/persistentvolumeclaims"}),
-              claims));
-  TRY(api.get("/api/v1/persistentvolumes", volumes));
-  TRY(api.get("/api/v1/nodes", nodes));
+  TRY(api.get_nodes(nodes));
+  std::map<std::string, std::string, std::less<>> volumes;  // as text, which is smaller
+  for (PagedList list(api.session(), {"/api/v1/persistentvolumes"}); TRY(list.next());) {
+    for (const json::Node volume : list.items())
+      volumes.emplace(object_name(volume), json::write(volume));
+  }
+  std::map<std::string, json::Node> serving;  // by all that decides it
   json::Tree tree;
   const json::Node items = tree.make_object().array("items");
-  for (const json::Node claim : claims.root["items"]) {
-    json::Node volume = volumes.root["items"].first();
-    while (volume && object_name(volume) != claim["spec"]["volumeName"].string())
-      volume = volume.next();
-    describe_claim(items.append_object(), claim, volume, nodes.root);
+  const std::string path =
+      join({"/api/v1", ns.empty() ? "" : "/namespaces/", ns, "/persistentvolumeclaims"});
+  for (PagedList list(api.session(), {path}); TRY(list.next());) {
+    for (const json::Node claim : list.items()) {
+      json::Tree volume_tree;
+      const auto found = volumes.find(claim["spec"]["volumeName"].string());
+      const json::Node volume =
+          found == volumes.end() ? json::Node() : TRY(volume_tree.parse(found->second));
+      const auto [node, is_new] = serving.try_emplace(
+          join({json::write(volume["spec"]["nodeAffinity"]), volume["spec"]["nfs"] ? "nfs" : "",
+                volume["metadata"]["annotations"][api::kReplication].string()}));
+      if (is_new) node->second = serving_node(nodes.root, volume);
+      describe_claim(items.append_object(), claim, volume, node->second);
+    }
   }
   if (wants_json(config))
     print_json(tree.root());

@@ -56,17 +56,18 @@ Result<> VolumeApi::get_status(std::string_view node, std::string_view volume, D
               join({"node ", node, ": its release has no volume commands; upgrade it"}));
 }
 
-Result<bool> VolumeApi::next_page(const std::string& path, Document& page) {
-  std::string query = "limit=50";
-  if (page.root) {
-    const std::string_view next = page.root["metadata"]["continue"].string();
-    if (next.empty()) return false;
-    query += "&continue=" + http::percent_encode(next);
+// A Node's images are much of its text.
+Result<> VolumeApi::get_nodes(Document& into) {
+  into = {std::make_unique<json::Tree>(), {}};
+  into.root = into.tree->make_object();
+  const json::Node nodes = into.root.array("items");
+  for (PagedList list(session_, {"/api/v1/nodes"}); TRY(list.next());) {
+    for (const json::Node node : list.items()) {
+      node["status"].remove("images");
+      nodes.append(node);
+    }
   }
-  const std::string text = TRY(session_.get(path, query));
-  page = {std::make_unique<json::Tree>(), {}};
-  page.root = TRY(page.tree->parse(text));
-  return true;
+  return {};
 }
 
 Result<> VolumeApi::post(const std::string& path, json::Node body) {

@@ -9,6 +9,7 @@
 #include "api/pod/volume_transfer.h"
 #include "api/storage/replication.h"
 #include "cli/api_session.h"
+#include "cli/paged_list.h"
 
 namespace coracle::cli {
 
@@ -37,8 +38,7 @@ class VolumeApi {
   Result<> get_volume(std::string_view name, Document& into);
   // kNotFound: the Node does not exist.
   Result<> get_status(std::string_view node, std::string_view volume, Document& into);
-  // Replaces `page` by the next one of a list, or an empty Document by the first. False at the end.
-  Result<bool> next_page(const std::string& path, Document& page);
+  Result<> get_nodes(Document& into);  // as one NodeList
   Result<> post(const std::string& path, json::Node body = {});
   Result<> patch(const std::string& path, json::Node merge_patch);
   // It fails with status 409 if the volume has changed since it was read.
