@@ -107,7 +107,7 @@ void PodIntake::reject_unfit(const api::Object& pod, json::Node root, PodRecord&
   if (refused.message.empty()) return;
   record.failed = true;
   record.reason = refused.reason;
-  record.message = join({"Pod was rejected: ", refused.message});
+  record.message = join({kRejectedPrefix, refused.message});
   node_.events.warning(pod, record.reason, refused.message);
 }
 

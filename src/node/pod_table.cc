@@ -67,6 +67,7 @@ std::vector<StoppablePod*> PodTable::stoppable_pods() {
 void PodTable::on_turn_end() {
   std::erase_if(pods_, [this](const auto& entry) {
     if (!entry.second->removed()) return false;
+    if (entry.second->is_discarded()) return true;
     const PodRecord& record = entry.second->record();
     const api::ObjectRef pod = client_.state().get(api::kPod, record.ns, record.name);
     return !pod || pod->uid() != record.uid || !is_ours(*pod);

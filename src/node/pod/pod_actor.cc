@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/pod/pod_phase.h"
 #include "api/quarantine/quarantine.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -20,6 +21,9 @@ namespace {
 
 constexpr size_t kRoundsMax = 16;  // of deciding in one turn; more would be a bug, not work
 constexpr Duration kSandboxEndPoll = milliseconds(500);
+constexpr ptrdiff_t kPodsInTransitMax = 16;
+constexpr Duration kTransitCountsFor = seconds(5);  // One that hangs delays no other.
+constexpr Duration kTransitPoll = milliseconds(50);
 constexpr Duration kQuietStart = milliseconds(250);
 constexpr Duration kQuietRestart = seconds(1);  // a kubelet looks at its containers no more often
 
@@ -195,6 +199,7 @@ StepQueue::Cost PodActor::step() {
   if (sandbox_.is_recorded()) create_sandbox(pod);
   if (sandbox_.is_created() && record_.phase == Phase::kSettingUp) connect_sandbox(pod);
   if (interfaces_.is_attaching() && record_.phase == Phase::kSettingUp) await_interfaces();
+  discard_if_rejected(pod);
   replace_former_address();
   if (record_.phase == Phase::kNew && std::exchange(changes_address_, false))
     record_.shutdown_by.reset();
@@ -222,6 +227,16 @@ StepQueue::Cost PodActor::step() {
   containers_.end_step();
   if ((record_.gone || record_.reason == kPreemptedReason) && !blocked_) node_.pods.on_pod_over();
   return context_.steps.end_step();
+}
+
+// A rejected Pod has no logs, so the node needs nothing of it once the API shows that it has
+// failed.
+void PodActor::discard_if_rejected(json::Node pod) {
+  if (record_.phase != Phase::kEnded || record_.gone ||
+      !record_.message.starts_with(kRejectedPrefix) || !api::has_ended(pod) ||
+      context_.object->deleting() || is_static_uid(record_.uid))
+    return;
+  record_.gone = is_discarded_ = true;
 }
 
 // The node has another Pod range now. The Pod stops as at a shutdown, and then starts again.
@@ -333,6 +348,23 @@ bool PodActor::has_boot_turn() {
   return !until;
 }
 
+// A sandbox takes kernel memory, and only a few containers start at once. So the Pods of a burst
+// get theirs shortly before they can use it.
+bool PodActor::has_sandbox_turn() {
+  const auto is_counted = [](const auto& each) { return each.second->is_in_transit(); };
+  if (std::ranges::count_if(node_.pods.all(), is_counted) < kPodsInTransitMax || is_critical())
+    return true;
+  context_.wake(context_.now() + kTransitPoll);
+  return false;
+}
+
+bool PodActor::is_in_transit() const {
+  if (record_.phase >= Phase::kEnded)
+    return sandbox_.exists() && context_.now() < record_.stopping_since + kTransitCountsFor;
+  return is_starting() && !interfaces_.is_attaching() &&
+         context_.now() < starting_since_ + kTransitCountsFor;
+}
+
 // A start that takes a moment is told of once, when it is done: each status is a write to flash.
 bool PodActor::is_starting() const {
   return record_.phase == Phase::kSettingUp || volumes_.is_preparing() || volumes_.has_result() ||
@@ -395,6 +427,7 @@ bool PodActor::prepare_sandbox(json::Node pod) {
     record_.retry_at = context_.now() + kSandboxEndPoll;
     return true;
   }
+  if (!volumes_.has_result() && !has_sandbox_turn()) return false;
   std::optional<PreparedVolumes> volumes = volumes_.prepare(pod);
   if (!volumes) return !volumes_.is_preparing();
   if (const Result<> reserved = sandbox_.reserve(pod, std::move(*volumes)); !reserved) {

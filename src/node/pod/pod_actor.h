@@ -64,6 +64,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   PodInterfaces& interfaces() { return interfaces_; }
   bool removed() const;
   bool uses_volumes() const;
+  bool is_discarded() const { return is_discarded_; }  // Its object outlives it.
 
   // --- StoppablePod
   bool is_critical() const override;
@@ -80,6 +81,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
 
   // --- The step
   StepQueue::Cost step() override;
+  void discard_if_rejected(json::Node pod);
   void replace_former_address();
   void decide_and_act(json::Node pod);
   bool is_held_back(const Action& action) const;
@@ -87,6 +89,8 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   bool perform_start(const Action& action, json::Node pod);
   bool may_start();
   bool has_boot_turn();
+  bool has_sandbox_turn();
+  bool is_in_transit() const;
   bool is_starting() const;
   Mono status_not_before() const;
 
@@ -123,6 +127,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   Mono starting_since_;
   bool needs_clean_up_ = false;
   bool spared_ = false;
+  bool is_discarded_ = false;
   bool changes_address_ = false;  // that is why record_.shutdown_by is set
   bool remounts_ = false;         // likewise
   bool blocked_ = false;          // the last step was not allowed to start or to stop it

@@ -101,7 +101,7 @@ void PodReporter::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
     call_backoff_.reset();
     logged_failure_.reset();
     if (is_status) {
-      done_patch_ = sent_patch_;
+      done_patch_ = std::exchange(sent_patch_, {});
       done_version_ = *answer ? (*answer)->version() : 0;
     } else {
       delete_done_ = true;

@@ -48,6 +48,7 @@ inline constexpr std::string_view kShutdownMessage =
 
 // Of a Pod that had to make room for a critical one.
 inline constexpr std::string_view kPreemptedReason = "Preempting";
+inline constexpr std::string_view kRejectedPrefix = "Pod was rejected: ";  // of the message
 
 struct Termination {
   int exit_code = 0;
