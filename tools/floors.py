@@ -23,7 +23,7 @@ MAY_INCLUDE = {module: set(allowed.split()) for module, allowed in {
     "api": "base port json pki cel",
     "store": "base port raft pki api",
     "grpc": "base port budget http api/protobuf/wire.h",
-    "client": "base port json http api",
+    "client": "base port budget json http api",
     "streams": "base port budget json http pki api",
     "peer": "base port budget raft http pki store/replication/transport.h store/backup/fence.h",
     "apiserver": "base port budget json http pki cel api store client streams",

@@ -35,6 +35,18 @@ class Visitor {
   ~Visitor() = default;
 };
 
+// A group of objects that refer to one thing in one way (relations.h).
+enum class Related : uint64_t {};
+
+class KeyVisitor {
+ public:
+  virtual bool visit(const Key& key) = 0;          // false: stop
+  virtual void on_unreadable(std::string_view) {}  // as for a Visitor
+
+ protected:
+  ~KeyVisitor() = default;
+};
+
 // Applied state. References stay valid as long as they are held; the state moves on underneath.
 class State {
  public:
@@ -48,9 +60,12 @@ class State {
   virtual void list(const Kind& kind, std::string_view ns, Visitor& visitor) const = 0;
   // Those of all namespaces whose storage key is greater than `after`, in the order of these keys.
   virtual void list_after(const Kind& kind, const std::string& after, Visitor& visitor) const;
-  // Objects of any kind whose metadata.ownerReferences name this uid.
-  virtual void list_owned_by(std::string_view uid, Visitor& visitor) const = 0;
-  virtual uint64_t version() const = 0;  // log index applied last
+  // It reads no object. `after` is a key that an earlier call has given, or null.
+  virtual void list_related_keys(Related group, const Key* after, KeyVisitor& visitor) const;
+  // False for a while after a start. list_related_keys() then first reads all that is stored.
+  virtual bool is_indexed() const { return true; }
+  virtual uint64_t objects_read() const { return 0; }  // so far, by anybody; 0: not counted
+  virtual uint64_t version() const = 0;                // log index applied last
 
  protected:
   ~State() = default;

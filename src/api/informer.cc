@@ -22,6 +22,7 @@ void Informer::stop() {
 }
 
 void Informer::on_turn_end() {
+  if (!client_.state().is_indexed()) return clock_.at_turn_end(*this);
   bytes_ = 0;
   while (!synced() && bytes_ < limits::kSliceBytes) {
     client_.state().list_after(*kinds_[told_.first], told_.second, *this);

@@ -2,6 +2,7 @@
 // Label selectors (text form, LabelSelector object, plain map) and field selectors.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +24,9 @@ class LabelSelector {
       json::Node map);                    // Service.spec.selector; null Node: matches nothing
   bool matches(json::Node labels) const;  // metadata.labels; may be a null Node
   bool empty() const { return requirements_.empty() && !never_; }
+  bool matches_nothing() const { return never_; }
+  // For each requirement of the form `key in (values)`, these values.
+  std::vector<std::span<const std::string>> required_values() const;
   std::string text() const;  // canonical text form, for scale and kubectl
 
  private:

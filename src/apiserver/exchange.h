@@ -83,6 +83,7 @@ struct Parts {
   api::Usages* usages = nullptr;       // what nodes use
   port::Disk* disk = nullptr;          // that may have a database of time zones
   streams::CommandRunner* commands = nullptr;
+  std::string create_refusal = {};  // why no objects are created now
 };
 
 struct Reply {

@@ -452,12 +452,12 @@ void ApiServer::stop() {
   state_->stop();
 }
 
+void ApiServer::refuse_creates(std::string why) {
+  state_->parts.create_refusal = std::move(why);
+}
+
 void ApiServer::start() {
   state_->addresses.load();
-  // An agent will ask, and by then the scan could cost this server its leadership.
-  const Result<uint64_t> nodes = state_->parts.store.count(api::storage_prefix(api::kNode), {});
-  if (nodes && *nodes > state_->parts.store.membership().members().size())
-    state_->node_pods.start();
   state_->rbac.start();
   state_->custom_resources.start();
   state_->quotas.start();

@@ -78,6 +78,7 @@ class ApiServer final : public http::Site {
   void use_commands(streams::CommandRunner* commands);
   void use_usages(api::Usages* usages);
   void use_id_tokens(api::IdTokens& id_tokens);
+  void refuse_creates(std::string why);  // empty: it creates objects again
   void use_audit(AuditSink* audit);
   void use_zones_of(port::Disk& disk);  // to refuse time zones that nobody knows
   // For webhooks and APIServices without a caBundle, besides the cluster's CA.

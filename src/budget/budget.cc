@@ -78,6 +78,21 @@ bool Budget::fits_when_idle(uint64_t bytes) const {
   return process_fits_in == nullptr || bytes + kOverheadBytes + kIdleHeapBytes <= process_bytes_max;
 }
 
+uint64_t Budget::measure_heap() const {
+  const uint64_t heap = heap_bytes != nullptr ? heap_bytes() : 0;
+  shares.set_used(Component::kRequests, memory.used());
+  shares.set_heap(heap);
+  return heap;
+}
+
+uint64_t Budget::held_bytes_max() const {
+  uint64_t bytes = 0;
+  for (const Component component : {Component::kSystem, Component::kStore, Component::kIndex,
+                                    Component::kQueues, Component::kScheduler, Component::kObjects})
+    bytes += shares.bytes_of(component);
+  return bytes;
+}
+
 // Beyond agent_bytes_max they use the reserve, and then a part of what is meant for users.
 size_t Budget::agents_max() const {
   return (agent_bytes_max + memory.limits().users) / kAgentBytes;
@@ -100,6 +115,8 @@ void Budget::write_metrics(metrics::Text& out) const {
   out.family("coracle_budget_used", metrics::Type::kGauge, "What an owner uses of a resource.");
   for (const Pool* pool : pools)
     pool->write_shares(out);
+  measure_heap();
+  shares.write_metrics(out);
 }
 
 }  // namespace coracle::budget

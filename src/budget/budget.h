@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "budget/pool.h"
+#include "budget/shares.h"
 
 namespace coracle::budget {
 
@@ -40,6 +41,12 @@ struct Budget {
   bool fits_when_idle(uint64_t bytes) const;  // whether it could in a daemon that holds nothing
   uint64_t process_bytes_max = 0;             // the RAM or the cgroup's limit
   bool (*process_fits_in)(uint64_t bytes) = nullptr;  // null: there is no such limit
+
+  uint64_t (*heap_bytes)() = nullptr;  // asks the kernel; null: it is not known
+  uint64_t measure_heap() const;       // It also updates the shares of the system and of requests.
+  uint64_t held_bytes_max() const;     // of the heap, apart from requests and plans
+  mutable Shares shares;
+  uint32_t* memory_kills = nullptr;  // of this daemon, in a row; it outlives the process
 
   Pool memory;
   Pool connections;  // that have authenticated

@@ -37,20 +37,6 @@ void Cache::list(const api::Kind& kind, std::string_view ns, api::Visitor& visit
   }
 }
 
-void Cache::list_owned_by(std::string_view uid, api::Visitor& visitor) const {
-  for (const auto& [kind, objects] : kinds_) {
-    for (const auto& [name, entry] : objects) {
-      const api::ObjectRef& object = entry.object;
-      if (!contains(object->text(), uid)) continue;
-      json::Tree tree;
-      bool owned = false;
-      for (const json::Node owner : object->parse(tree)["metadata"]["ownerReferences"])
-        owned = owned || owner["uid"].string() == uid;
-      if (owned && !visitor.visit(object)) return;
-    }
-  }
-}
-
 std::optional<api::Change> Cache::put(const api::ObjectRef& object) {
   version_ = std::max(version_, object->version());
   Entry& entry = kinds_[api::group_resource(object->kind())]
@@ -63,6 +49,7 @@ std::optional<api::Change> Cache::put(const api::ObjectRef& object) {
   }
   const auto type = slot ? api::ChangeType::kModified : api::ChangeType::kAdded;
   api::Change change{type, object->version(), slot, object};
+  count_bytes(object, slot);
   slot = object;
   return change;
 }
@@ -85,8 +72,16 @@ std::optional<api::Change> Cache::remove(const api::Key& key, uint64_t version) 
   if (version > 0 && object->version() > version && !is_doubted) return std::nullopt;
   api::Change change{api::ChangeType::kDeleted, std::max(version, object->version()), object,
                      object};
+  count_bytes({}, object);
   kind->second.erase(found);
   return change;
+}
+
+void Cache::count_bytes(const api::ObjectRef& added, const api::ObjectRef& removed) {
+  bytes_ += added ? added->bytes() : 0;
+  bytes_ -= removed ? removed->bytes() : 0;
+  if (shares_ != nullptr)
+    shares_->set_used(budget::Component::kObjects, bytes_ + deferred_pods_.bytes());
 }
 
 void Cache::doubt(const api::Key& key) {

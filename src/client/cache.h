@@ -7,6 +7,8 @@
 #include <string>
 
 #include "api/client.h"
+#include "budget/shares.h"
+#include "client/deferred_pods.h"
 
 namespace coracle::client {
 
@@ -16,7 +18,12 @@ class Cache final : public api::State {
                      std::string_view ns,
                      std::string_view name) const override;
   void list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const override;
-  void list_owned_by(std::string_view uid, api::Visitor& visitor) const override;
+  bool lacks(const api::Kind& kind, std::string_view ns, std::string_view name) const override {
+    return find(kind, ns, name) == nullptr &&
+           (&kind != &api::kPod || !deferred_pods_.contains(ns, name));
+  }
+  DeferredPods& deferred_pods() { return deferred_pods_; }
+  void report_to(budget::Shares& shares) { shares_ = &shares; }
   uint64_t version() const override { return version_; }
 
   // The change that it makes; nullopt if the cache holds this version or a newer one.
@@ -38,9 +45,13 @@ class Cache final : public api::State {
   };
   using Objects = std::map<Name, Entry>;
   const Objects* of(const api::Kind& kind) const;
+  void count_bytes(const api::ObjectRef& added, const api::ObjectRef& removed);
   const Entry* find(const api::Kind& kind, std::string_view ns, std::string_view name) const;
 
   std::map<std::string, Objects> kinds_;  // by group and plural: an order that is always the same
+  DeferredPods deferred_pods_;
+  budget::Shares* shares_ = nullptr;
+  size_t bytes_ = 0;  // of the objects
   uint64_t version_ = 0;
 };
 

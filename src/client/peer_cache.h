@@ -20,7 +20,6 @@ class PeerCache final : public api::State {
                      std::string_view ns,
                      std::string_view name) const override;
   void list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const override;
-  void list_owned_by(std::string_view, api::Visitor&) const override {}  // Views have no owners.
   uint64_t version() const override { return version_; }  // also that of every object
   size_t size(const api::Kind& kind) const { return entries_of(kind).size(); }
 

@@ -269,6 +269,10 @@ void RemoteClient::on_link_down() {
 }
 
 void RemoteClient::on_stopped(Reflector& from) {
+  // The server refuses a node the Pod that is no longer its own, or is gone.
+  if (const Selection& read = from.selection();
+      read.kind == &api::kPod && !read.name.empty() && from.is_forbidden())
+    cache_.deferred_pods().drop({&api::kPod, read.ns, read.name});
   if (from.unauthorized()) on_unauthorized();
   if (from.unauthorized() && from.refusal().find(api::kRevokedNodeText) != std::string::npos &&
       !std::exchange(is_revoked_, true))
@@ -345,6 +349,7 @@ void RemoteClient::on_alarm(port::Timer& timer) {
 void RemoteClient::on_turn_end() {
   settle_needs();
   fetch_omitted_again();
+  fetch_deferred_pods();
   leave_if_useless();
   run_due();
   if (complete_ || listener_ == nullptr || !held_.empty()) return;
@@ -363,11 +368,16 @@ RemoteClient::Followed& RemoteClient::followed_of(const Reflector& reflector) {
     if (&each->reflector == &reflector) return *each;
   }
   const Selection& selection = reflector.selection();
+  if (selection.kind == &api::kPod)
+    return *fetched_pods_.find({selection.kind, selection.ns, selection.name})->second;
   return *needed_.find({selection.kind, selection.ns, selection.name})->second;
 }
 
 void RemoteClient::on_list_begins(Reflector& from) {
   followed_of(from).seen.clear();
+  // The list brings all Pods that the cache lacks.
+  if (from.selection().kind == &api::kPod && from.selection().name.empty())
+    cache_.deferred_pods().forget_deferred();
 }
 
 void RemoteClient::on_unchanged(Reflector& from, const api::Object& object) {
@@ -376,6 +386,7 @@ void RemoteClient::on_unchanged(Reflector& from, const api::Object& object) {
 
 void RemoteClient::on_object(Reflector& from, api::ObjectRef object) {
   is_revoked_ = false;
+  if (&object->kind() == &api::kPod && defers(from, *object)) return;
   if (from.is_listing())
     followed_of(from).seen.insert({std::string(object->ns()), std::string(object->name())});
   if (options_.is_foreign) object = adapt_foreign(object);
@@ -389,6 +400,7 @@ void RemoteClient::on_object(Reflector& from, api::ObjectRef object) {
 void RemoteClient::on_gone(Reflector&, const api::Object& last) {
   const Name name{std::string(last.ns()), std::string(last.name())};
   if (&last.kind() == &api::kPod) {
+    cache_.deferred_pods().on_gone(last);
     held_.erase(name);
     needs_.erase(name);
     needs_changed_ = true;
@@ -398,7 +410,11 @@ void RemoteClient::on_gone(Reflector&, const api::Object& last) {
 }
 
 void RemoteClient::on_list_complete(Reflector& from, uint64_t version) {
-  forget_all_but(from, version);
+  const Selection& selection = from.selection();
+  if (selection.kind == &api::kPod && !selection.name.empty())
+    cache_.deferred_pods().drop({&api::kPod, selection.ns, selection.name});
+  else
+    forget_all_but(from, version);
   show_held();
   ports_.clock.at_turn_end(*this);
 }
@@ -412,11 +428,17 @@ void RemoteClient::forget_all_but(Reflector& from, uint64_t version) {
     if (selection.covers(*object) && !followed.seen.contains(name)) gone.push_back(object);
   });
   std::erase_if(held_, [&](const auto& pod) {
-    return selection.kind == &api::kPod && !followed.seen.contains(pod.first);
+    const bool is_gone = selection.kind == &api::kPod && !followed.seen.contains(pod.first);
+    if (is_gone) {
+      cache_.deferred_pods().on_gone(*pod.second);
+      needs_.erase(pod.first);
+    }
+    return is_gone;
   });
   followed.seen.clear();
   for (const api::ObjectRef& object : gone) {
     if (&object->kind() == &api::kPod) {
+      cache_.deferred_pods().on_gone(*object);
       needs_.erase({std::string(object->ns()), std::string(object->name())});
       needs_changed_ = true;
     }
@@ -429,7 +451,44 @@ void RemoteClient::forget_all_but(Reflector& from, uint64_t version) {
 
 // --- Pods and what they name
 
+// The watch has the last word: a read counts only while its Pod is still deferred, and a change
+// that comes meanwhile is taken at once.
+bool RemoteClient::defers(const Reflector& from, const api::Object& pod) {
+  DeferredPods& deferred = cache_.deferred_pods();
+  if (!from.selection().name.empty())
+    return !deferred.contains(pod.ns(), pod.name()) || api::node_of(pod) != options_.node_name;
+  const api::Key key{&api::kPod, std::string(pod.ns()), std::string(pod.name())};
+  if (needs_.contains({key.ns, key.name}) || fetched_pods_.contains(key) ||
+      !deferred.defer(pod, needs_.size()))
+    return false;
+  ports_.clock.at_turn_end(*this);
+  return true;
+}
+
+void RemoteClient::fetch_deferred_pods() {
+  std::erase_if(fetched_pods_, [](const auto& each) { return !each.second->reflector.running(); });
+  DeferredPods& deferred = cache_.deferred_pods();
+  // A Pod that was read during a list would not count as listed.
+  if (channel_ == nullptr || base_.back()->reflector.is_listing() ||
+      !base_.back()->reflector.running())
+    return;
+  for (size_t tries = std::min(deferred.size(), kFetchesMax);
+       tries > 0 && fetched_pods_.size() < kFetchesMax &&
+       deferred.has_room(needs_.size(), fetched_pods_.size());
+       --tries) {
+    const api::Key key = *deferred.next();
+    if (fetched_pods_.contains(key)) continue;
+    Selection selection{key.kind, key.ns, key.name, {}, kListedEvery};
+    selection.is_foreign = options_.is_foreign;
+    Reflected& self = *this;
+    (fetched_pods_[key] = std::make_unique<Followed>(ports_.clock, self, std::move(selection)))
+        ->reflector.run(*channel_);
+  }
+}
+
 void RemoteClient::take_pod(api::ObjectRef pod) {
+  cache_.deferred_pods().on_taken(*pod);
+  if (cache_.deferred_pods().size() > 0) ports_.clock.at_turn_end(*this);
   const Name name{std::string(pod->ns()), std::string(pod->name())};
   std::set<api::Key> needs;
   {

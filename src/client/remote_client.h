@@ -80,6 +80,7 @@ class RemoteClient final : public api::Client,
 
   // Fills the state with what was known last time; before start().
   Result<> remember();
+  void report_to(budget::Shares& shares) { cache_.report_to(shares); }
   void use_tls(std::shared_ptr<const http::TlsClientContext> tls) { link_.use_tls(std::move(tls)); }
   void start(RemoteListener& listener);
   void reconnect(std::string_view why) { link_.leave(why); }  // only while the link is up
@@ -132,6 +133,8 @@ class RemoteClient final : public api::Client,
   void follow(Selection selection);
   Followed& followed_of(const Reflector& reflector);
   const Followed* follower_of(const api::Key& key) const;
+  bool defers(const Reflector& from, const api::Object& pod);
+  void fetch_deferred_pods();
   void take_pod(api::ObjectRef pod);
   bool may_show(const std::set<api::Key>& needs) const;
   void show_held();
@@ -165,8 +168,9 @@ class RemoteClient final : public api::Client,
   std::vector<api::Feed*> feeds_;
   std::vector<std::unique_ptr<Followed>> base_;
   std::map<api::Key, std::unique_ptr<Followed>> needed_;
-  std::map<Name, std::set<api::Key>> needs_;  // by Pod
-  std::map<Name, api::ObjectRef> held_;       // Pods that wait for what they name
+  std::map<Name, std::set<api::Key>> needs_;                    // by Pod
+  std::map<Name, api::ObjectRef> held_;                         // Pods that wait for what they name
+  std::map<api::Key, std::unique_ptr<Followed>> fetched_pods_;  // deferred ones, each read once
   Calls calls_;
   std::unique_ptr<port::Timer> retry_;
   SaveTimer save_;

@@ -11,6 +11,7 @@ namespace coracle::controllers {
 namespace {
 
 constexpr size_t kNodesGoneMax = 1024;  // forgotten then: they count as gone since the start
+constexpr size_t kStampsMax = 2048;     // Further objects are as old as their stamps say.
 constexpr Duration kNews = seconds(10);
 
 }  // namespace
@@ -103,7 +104,13 @@ Duration Chronicle::since_taint(std::string_view node, std::string_view key) con
 
 Duration Chronicle::since(const api::Object& object, json::Node stamp) const {
   wall_ahead_ = std::min(wall_ahead_, clock_.corrected_wall() - Wall{clock_.now().ns});
-  const auto [found, is_new] = stamps_.try_emplace(join({object.uid(), "/", stamp.key()}));
+  std::string name = join({object.uid(), "/", stamp.key()});
+  if (stamps_.size() >= kStampsMax && &object.kind() != &api::kNode && !stamps_.contains(name)) {
+    const std::optional<Wall> written = parse_rfc3339(stamp.string());
+    return written ? std::max(Duration{}, Wall{clock_.now().ns} + wall_ahead_ - *written)
+                   : since_start();
+  }
+  const auto [found, is_new] = stamps_.try_emplace(std::move(name));
   Stamp& known = found->second;
   if (is_new || known.text != stamp.string())
     known = {std::string(stamp.string()), clock_.now(), object.version() > old_version_};

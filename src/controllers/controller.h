@@ -35,6 +35,7 @@ namespace coracle::controllers {
 inline constexpr Duration kRetryUnreadable = minutes(1);
 
 class PlanMemory;
+class QuotaSums;
 class ReadAhead;
 
 // How long ago the runner saw an object change. Measured with the monotonic clock: what wall clocks
@@ -106,7 +107,8 @@ struct Memory {
   std::string doomed;     // uids of the pods that a Node's taints will evict, one after the other
   std::string last_node;  // of a sweep over Nodes, or that a zone has given up
   Mono last_node_at;
-  Mono next_pass;  // over all Nodes, for the UpdatePlans
+  std::string resume_after;  // the storage key up to which a namespace has been emptied
+  Mono next_pass;            // over all Nodes, for the UpdatePlans
 };
 
 // The one thing that plans write to: it is not worth a write to flash every few seconds.
@@ -151,9 +153,22 @@ struct Now {
   port::Random* random = nullptr;          // only for secrets
   api::Relocation* scheduler = nullptr;    // null: there is none to ask
   api::ListenerPorts listeners = {};
+  QuotaSums* quotas = nullptr;  // null: none is kept between plans
 };
 
-using Keys = std::set<api::Key>;
+struct KeyGroup {
+  api::Related members{};
+  const api::Kind* kind = nullptr;  // only those of this kind; null: all
+  bool includes(const api::Key& key) const { return kind == nullptr || key.kind == kind; }
+  friend auto operator<=>(const KeyGroup&, const KeyGroup&) = default;
+};
+
+// What a change wakes.
+struct Keys : std::set<api::Key> {
+  // A large group is only noted, and the runner reads its keys as it comes to them.
+  void insert_group(const api::State& state, api::Related members, const api::Kind* kind = nullptr);
+  std::vector<KeyGroup> large_groups;
+};
 
 // Adds the keys that a change of `kind` (null: of any kind) wakes. `state` already shows the
 // change.
@@ -185,6 +200,11 @@ template <const api::Kind& kOwners>
 void wake_controller(const News& change, const api::State&, Keys& keys) {
   wake_controller_of(kOwners, change, keys);
 }
+// Those of `kind` whose spec.selector matches the object.
+void wake_selectors_of(const api::Kind& kind,
+                       const api::Object& object,
+                       const api::State& state,
+                       Keys& keys);
 // An object that belongs to nobody may be wanted by any `owners` whose spec.selector matches it.
 void wake_adopters_of(const api::Kind& owners,
                       const News& change,

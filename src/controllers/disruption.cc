@@ -239,25 +239,12 @@ void read_budget_pods(const Now& now, const api::Key& key, ReadAhead& pods) {
   read_selected_pods(now, key.ns, selector, pods);
 }
 
-void wake_budgets_of(const api::Object& object, const api::State& state, Keys& keys) {
-  json::Tree tree;
-  json::Node pod;
-  api::for_each(state, api::kPodDisruptionBudget, object.ns(), [&](const api::ObjectRef& budget) {
-    if (!pod) pod = parse_head(object, tree);
-    json::Tree budget_tree;
-    if (api::LabelSelector::from_object(budget->parse(budget_tree)["spec"]["selector"])
-            .matches(pod["metadata"]["labels"]))
-      keys.insert(
-          {&api::kPodDisruptionBudget, std::string(budget->ns()), std::string(budget->name())});
-  });
-}
-
 void wake_for_pod(const News& change, const api::State& state, Keys& keys) {
   if (contains(change.after->after_metadata(), kTarget) && !change.after->deleting())
     wake_itself(change, state, keys);
   if (!change.concerns_counters()) return;
-  if (change.before) wake_budgets_of(*change.before, state, keys);
-  wake_budgets_of(*change.after, state, keys);
+  if (change.before) wake_selectors_of(api::kPodDisruptionBudget, *change.before, state, keys);
+  wake_selectors_of(api::kPodDisruptionBudget, *change.after, state, keys);
 }
 
 // A workload that is scaled changes what its pods' budgets allow; its status does not.

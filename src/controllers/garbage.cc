@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "api/skim.h"
 #include "base/bytes.h"
 #include "base/search.h"
 #include "base/sort.h"
@@ -40,7 +41,7 @@ bool any_dependent(const api::State& state, std::string_view uid, bool otherwise
     size_t seen = 0;
     bool found = false;
   } search(is_wanted);
-  state.list_owned_by(uid, search);
+  api::list_related(state, api::related(api::Relation::kOwner, {uid}), search);
   return search.found || (otherwise && search.seen == kCallsPerPlan);
 }
 
@@ -54,7 +55,7 @@ bool has_unreadable_dependent(const api::State& state, std::string_view uid) {
     void on_unreadable(std::string_view) override { found = true; }
     bool found = false;
   } search;
-  state.list_owned_by(uid, search);
+  api::list_related(state, api::related(api::Relation::kOwner, {uid}), search);
   return search.found;
 }
 
@@ -263,22 +264,14 @@ void wake(const News& change, const api::State& state, Keys& keys) {
   if (!deleted && !object.deleting() && change.before && has_same_owners(*change.before, object))
     return;
   if (!deleted && (object.has_owners() || object.deleting())) keys.insert(key_of(object));
-  if (deleted || object.deleting()) {
-    struct Wake final : api::Visitor {
-      explicit Wake(Keys& woken) : keys(woken) {}
-      bool visit(const api::ObjectRef& dependent) override {
-        keys.insert(key_of(*dependent));
-        return true;
-      }
-      Keys& keys;
-    } visitor(keys);
-    if (wake_many_pods(change.census, object, keys)) {
-      for (api::Key& key : change.census.other_dependents(object.uid()))
-        keys.insert(std::move(key));
-    } else {
-      state.list_owned_by(object.uid(), visitor);
-    }
-  }
+  // Of an object that is being deleted, only the finalizers matter to its dependents.
+  const auto finalizers = [](const api::ObjectRef& each) {
+    return api::skim_value(each->text(), {"metadata", "finalizers"});
+  };
+  const bool is_unchanged = change.before && change.before->deleting() &&
+                            finalizers(change.before) == finalizers(change.after);
+  if (deleted || (object.deleting() && !is_unchanged))
+    keys.insert_group(state, api::related(api::Relation::kOwner, {object.uid()}));
   if (change.before) wake_owners(*change.before, state, keys);
   if (deleted) wake_owners(object, state, keys);
 }

@@ -6,7 +6,6 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/search.h"
-#include "controllers/census.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
 #include "controllers/pods.h"
@@ -43,8 +42,12 @@ bool is_full(const api::Plan& plan, const Remains& remains) {
 // one plan may.
 class Sweep final : public api::Visitor {
  public:
-  Sweep(api::Plan& plan, Remains& remains) : plan_(plan), remains_(remains) {}
+  Sweep(std::string_view ns, api::Plan& plan, Remains& remains)
+      : ns_(ns),
+        plan_(plan),
+        remains_(remains) {}
   bool visit(const api::ObjectRef& object) override {
+    if (object->ns() != ns_) return false;
     if (!object->deleting()) {
       remains_.deleted_bytes += object->text().size();
       plan_.calls.push_back(delete_call(*object));
@@ -66,6 +69,7 @@ class Sweep final : public api::Visitor {
   size_t left = 0;
 
  private:
+  std::string_view ns_;
   api::Plan& plan_;
   Remains& remains_;
 };
@@ -73,10 +77,22 @@ class Sweep final : public api::Visitor {
 bool empty_kind(
     const Now& now, const api::Kind& kind, std::string_view ns, api::Plan& plan, Remains& remains) {
   if (is_full(plan, remains)) return false;
-  Sweep sweep(plan, remains);
+  Sweep sweep(ns, plan, remains);
   now.state.list(kind, ns, sweep);
   if (sweep.left > 0) remains.kinds[join({kind.plural, ".", kind.group})] = sweep.left;
   return sweep.left == 0;
+}
+
+// Objects with finalizers or a grace period stay for a while. Each plan would read them all again.
+void continue_deleting(const Now& now,
+                       std::string_view ns,
+                       const std::string& after,
+                       api::Plan& plan) {
+  const api::Kind* kind = api::parse_storage_key(after).kind;
+  if (kind == nullptr) return;
+  Remains remains;
+  Sweep sweep(ns, plan, remains);
+  now.state.list_after(*kind, after, sweep);
 }
 
 Remains empty(const Now& now, std::string_view ns, api::Plan& plan) {
@@ -137,8 +153,15 @@ Result<api::Plan> plan_namespace(const Now& now, const api::Key& key) {
   const api::ObjectRef object = now.state.get(api::kNamespace, {}, key.name);
   if (!object || !object->deleting()) return plan;
   const Parsed ns = parse(object);
-  const Remains remains = empty(now, key.name, plan);
-  if (is_full(plan, remains)) {
+  std::string forgotten;
+  std::string& resume_after =
+      now.memories != nullptr ? now.memories->of(key).resume_after : forgotten;
+  continue_deleting(now, key.name, std::exchange(resume_after, {}), plan);
+  const bool is_continued = !plan.calls.empty();
+  const Remains remains = is_continued ? Remains() : empty(now, key.name, plan);
+  if (is_continued || is_full(plan, remains)) {
+    const api::Key& last = plan.calls.back().key;
+    resume_after = api::storage_key(*last.kind, last.ns, last.name);
     plan.again_after = milliseconds(1);  // the rest, as soon as these are done
     return plan;
   }
@@ -155,16 +178,8 @@ Result<api::Plan> plan_namespace(const Now& now, const api::Key& key) {
   return plan;
 }
 
-struct First final : api::Visitor {
-  bool visit(const api::ObjectRef&) override {
-    found = true;
-    return false;
-  }
-  bool found = false;
-};
-
-// Thousands of objects end one by one: the next step is due when the last of a kind is gone, and
-// new counts when somebody lets go of an object. What changes before it is deleted is on its way.
+// The runner lets a plan that reads many objects rest, so thousands can end one by one. What
+// changes before it is deleted is on its way.
 void wake_deleting_namespace(const News& change, const api::State& state, Keys& keys) {
   const api::Object& object = *change.after;
   if (object.ns().empty()) return;
@@ -173,14 +188,7 @@ void wake_deleting_namespace(const News& change, const api::State& state, Keys& 
                       &object.kind() != &api::kPod;
   if (!deleted && !let_go && change.before) return;
   const api::ObjectRef ns = state.get(api::kNamespace, {}, object.ns());
-  if (!ns || !ns->deleting()) return;
-  // Events go by the plan's own calls, at whose end it looks again: no need to ask at each of them.
-  First first;
-  if (deleted && Census::counts(object.kind()))
-    first.found = change.census.count(object.kind(), object.ns()) > 0;
-  else if (deleted && &object.kind() != &api::kEvent)
-    state.list(object.kind(), object.ns(), first);
-  if (!first.found) keys.insert({&api::kNamespace, {}, std::string(ns->name())});
+  if (ns && ns->deleting()) keys.insert({&api::kNamespace, {}, std::string(ns->name())});
 }
 
 constexpr Watch kWatches[] = {

@@ -37,6 +37,8 @@ class News final : public api::Change {
   bool concerns_counters() const;
 
   const Census& census;  // it shows the change
+  // It was there already, and the runner goes through all objects. Others need not be woken for it.
+  bool is_found = false;
 
  private:
   mutable std::optional<Owner> owner_;

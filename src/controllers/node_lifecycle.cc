@@ -151,7 +151,7 @@ bool mark_unknown(const Now& now, json::Node node) {
 
 // Pods of a silent node stop being ready: their addresses leave the Services.
 void mark_pods(const Now& now, std::string_view node_name, api::Plan& plan) {
-  now.census.for_each_pod_on(now.state, node_name, [&](const Parsed& pod) {
+  for_each_pod_on(now.state, node_name, &plan, [&](const Parsed& pod) {
     if (!is_ready(pod.node) || defer_if_full(plan)) return;
     const json::Node condition = find_condition(pod.node["status"], "Ready");
     condition.set("status", "False");

@@ -115,9 +115,9 @@ std::vector<Parsed> controlled_by(const Now& now,
                                   bool (*is_wanted)(const api::Object&)) {
   std::vector<Parsed> controlled;
   for_each_owned(now.state, kind, ns, uid, [&](const api::ObjectRef& object) {
-    if (is_wanted != nullptr && !is_wanted(*object)) return;
+    if (is_wanted != nullptr && !is_wanted(*object)) return true;
     Parsed summary = summarize(*object);
-    if (is_controlled_by(summary.node, uid)) hold(now, std::move(summary), controlled);
+    return !is_controlled_by(summary.node, uid) || hold(now, std::move(summary), controlled);
   });
   return controlled;
 }
@@ -149,27 +149,26 @@ std::vector<Parsed> claim(const Now& now,
     return false;
   };
   const auto consider = [&](const api::ObjectRef& object) {
-    if (is_settled != nullptr && is_settled(*object) && matches_labels(selector, *object)) return;
-    if (Parsed summary = summarize(*object); is_kept(summary))
-      hold(now, std::move(summary), claimed);
+    if (is_settled != nullptr && is_settled(*object) && matches_labels(selector, *object))
+      return true;
+    Parsed summary = summarize(*object);
+    return !is_kept(summary) || hold(now, std::move(summary), claimed);
   };
   if (auto read = &kind == &api::kPod ? take_read_ahead(now, owner.ref->uid()) : std::nullopt) {
     for (Parsed& pod : *read) {
       if (is_kept(pod)) claimed.push_back(std::move(pod));
     }
-  } else if (&kind != &api::kPod && now.read_ahead != nullptr) {
-    // The index of owners would lead through all the Pods of this large owner.
-    api::for_each(now.state, kind, owner.ref->ns(), [&](const api::ObjectRef& object) {
-      if (contains(object->text(), owner.ref->uid())) consider(object);
-    });
   } else {
     for_each_owned(now.state, kind, owner.ref->ns(), owner.ref->uid(), consider);
   }
   if (owner_deleting) return claimed;
-  now.census.for_each_orphan(now.state, kind, owner.ref->ns(), [&](const api::ObjectRef& orphan) {
-    if (orphan->deleting() || (may_adopt != nullptr && !may_adopt(*owner.ref, *orphan))) return;
-    if (matches_labels(selector, *orphan) && !defer_if_full(plan))
-      plan.calls.push_back(adopt_call(summarize(*orphan), *owner.ref));
+  for_each_orphan(now.state, kind, owner.ref->ns(), selector, [&](const api::ObjectRef& orphan) {
+    if (orphan->deleting() || (may_adopt != nullptr && !may_adopt(*owner.ref, *orphan)) ||
+        !matches_labels(selector, *orphan))
+      return true;
+    if (defer_if_full(plan)) return false;
+    plan.calls.push_back(adopt_call(summarize(*orphan), *owner.ref));
+    return true;
   });
   return claimed;
 }

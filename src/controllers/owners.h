@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "api/client.h"
+#include "api/relations.h"
 #include "api/selector.h"
+#include "base/search.h"
 #include "json/tree.h"
 
 namespace coracle::controllers {
@@ -41,18 +43,28 @@ void for_each_owned(const api::State& state,
                     std::string_view ns,
                     std::string_view uid,
                     F&& f) {
-  auto select = [&](const api::ObjectRef& object) {
-    if (&object->kind() == &kind && object->ns() == ns) f(object);
-  };
-  struct Each final : api::Visitor {
-    explicit Each(decltype(select)& g) : g_(g) {}
-    bool visit(const api::ObjectRef& object) override {
-      g_(object);
-      return true;
-    }
-    decltype(select)& g_;
-  } each(select);
-  state.list_owned_by(uid, each);
+  const api::Key first{&kind, std::string(ns), {}};
+  api::for_each_related_key(
+      state, api::related(api::Relation::kOwner, {uid}), &first, [&](const api::Key& key) {
+        if (key.kind != &kind || key.ns != ns) return false;
+        const api::ObjectRef object = state.get(kind, ns, key.name);
+        return !object || !contains(object->text(), uid) || api::goes_on(f, object);
+      });
+}
+
+// Those without a controller that the selector may match.
+template <class F>
+void for_each_orphan(const api::State& state,
+                     const api::Kind& kind,
+                     std::string_view ns,
+                     const api::LabelSelector& selector,
+                     F&& f) {
+  for (const api::Related group :
+       api::by_labels(state, api::Relation::kOrphan, kind, ns, selector)) {
+    api::for_each_related(state, group, [&](const api::ObjectRef& object) {
+      return has_controller(*object) || api::goes_on(f, object);
+    });
+  }
 }
 
 // Summaries of the objects of `kind` in this namespace that `uid` controls. Reads no others.

@@ -113,7 +113,7 @@ Result<api::Plan> plan_failover(const Now& now, const api::Key& key) {
       return plan;
     }
   }
-  now.census.for_each_pod_on(now.state, key.name, [&](const Parsed& pod) {
+  for_each_pod_on(now.state, key.name, &plan, [&](const Parsed& pod) {
     const bool is_fast = api::wants_fast_failover(*pod.ref);
     const bool leaves =
         has_failed ? is_fast && pod.node["metadata"]["deletionGracePeriodSeconds"].integer(1) > 0

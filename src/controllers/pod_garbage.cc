@@ -27,6 +27,8 @@ constexpr size_t kEndedMax = 1000;
 // A node keeps its Pods in memory until they are deleted.
 constexpr size_t kEndedExcessBytesMax = size_t{8} << 20;
 constexpr size_t kCallsMax = 256;
+// Of more ended Pods than this, a plan deletes the oldest among the first.
+constexpr size_t kComparedMax = 2 * kEndedMax;
 
 void force(api::Plan& plan) {
   plan.calls.back().grace_seconds = 0;
@@ -58,14 +60,13 @@ bool is_out_of_service(const api::Object& object) {
 void plan_node(const Now& now, const std::string& node, api::Plan& plan) {
   const api::ObjectRef there = now.state.get(api::kNode, {}, node);
   if (there ? !is_out_of_service(*there) : !now.state.lacks(api::kNode, {}, node)) return;
-  const auto known = now.census.nodes().find(node);
-  if (known == now.census.nodes().end()) return;  // nor is any pod there
+  if (api::count_related(now.state, api::related(api::Relation::kPodOnNode, {node}), 1) == 0)
+    return;
   if (const Duration left = kQuarantine - now.ages.since_gone(node); !there && left.ns > 0) {
     plan.again_after = left;
     return;
   }
-  now.census.for_each_pod_on(now.state, node, [&](const Parsed& pod) {
-    if (plan.calls.size() >= kCallsMax || defer_if_full(plan)) return;
+  for_each_pod_on(now.state, node, &plan, [&](const Parsed& pod) {
     if (!there || pod.ref->deleting()) end(now, pod, !there, plan);
   });
 }
@@ -82,14 +83,16 @@ void plan_ended(const Now& now, api::Plan& plan) {
   };
   std::vector<Ended> ended;
   size_t excess = 0;
-  api::for_each(now.state, api::kPod, {}, [&](const api::ObjectRef& object) {
-    if (!says_ended(*object) || object->deleting()) return;
-    const std::string_view phase = api::skim(object->text(), {"status", "phase"});
-    if (phase != "Succeeded" && phase != "Failed") return;
-    ended.push_back({std::string(api::skim(object->text(), {"metadata", "creationTimestamp"})),
-                     reference_to(*object), excess_bytes(*object)});
-    excess += ended.back().excess;
-  });
+  api::for_each_related(
+      now.state, api::related(api::Relation::kEndedPod), [&](const api::ObjectRef& object) {
+        const std::string_view phase = api::skim(object->text(), {"status", "phase"});
+        if (phase != "Succeeded" && phase != "Failed") return true;
+        ended.push_back({std::string(api::skim(object->text(), {"metadata", "creationTimestamp"})),
+                         reference_to(*object), excess_bytes(*object)});
+        excess += ended.back().excess;
+        return ended.size() < kComparedMax;
+      });
+  if (ended.size() == kComparedMax) look_again(plan, {});
   sort(ended, [](const Ended& a, const Ended& b) { return a.created < b.created; });
   size_t count = ended.size();
   for (const Ended& each : ended) {
@@ -142,8 +145,7 @@ void wake_for_pod(const News& change, const api::State&, Keys& keys) {
   if (on.empty() && leaves)
     keys.insert({&api::kPod, std::string(object.ns()), std::string(object.name())});
   const auto node = change.census.nodes().find(on);
-  if (node == change.census.nodes().end()) return;
-  if (!node->second.exists || (leaves && !node->second.ready))
+  if (node == change.census.nodes().end() ? !on.empty() : leaves && !node->second.ready)
     keys.insert({&api::kNode, {}, std::string(on)});
 }
 

@@ -3,9 +3,7 @@
 // have changed by then, as they may before any plan is applied: the change wakes the key again.
 #pragma once
 
-#include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,15 +13,6 @@
 #include "controllers/summary.h"
 
 namespace coracle::controllers {
-
-class Census;
-
-// For a plan that needs whole Pods, but keeps only a sum of them.
-class PodAccumulator {
- public:
-  virtual ~PodAccumulator() = default;
-  virtual void add(const api::Object& pod) = 0;
-};
 
 class ReadAhead {
  public:
@@ -36,41 +25,40 @@ class ReadAhead {
     api::LabelSelector selector;
   };
 
-  // Asks for these Pods. The plan takes them by `id`.
-  void add(std::string_view id,
-           std::string_view ns,
-           const std::vector<std::string_view>& names,
-           Omission omission = {});
-  // Asks for the Pods that `owner` controls. Their id is its uid.
-  void add_controlled(const Census& census, const api::Object& owner, Omission omission = {});
-  // Asks that these Pods be passed to `accumulator`. The plan takes that by `id`.
-  void accumulate(std::string_view id,
-                  std::string_view ns,
-                  const std::vector<std::string_view>& names,
-                  std::unique_ptr<PodAccumulator> accumulator);
-  size_t unread() const { return unread_; }
+  // Asks for the Pods of a namespace that the selector matches. The plan takes them by `id`.
+  void add_selected(const api::State& state,
+                    std::string_view id,
+                    std::string_view ns,
+                    const api::LabelSelector& selector,
+                    Omission omission = {});
+  // Asks for the Pods that `owner` owns. Their id is its uid.
+  void add_controlled(const api::State& state, const api::Object& owner, Omission omission = {});
+  bool needs_slices() const { return first_pods_ > kPodsPerSlice; }
+  bool is_done() const;
+  size_t pods_read() const { return pods_read_; }
   void read_slice(const api::State& state, PlanMemory& memory);
   // The summaries, in the order of their names. Unset if they were not asked for or are taken.
   std::optional<std::vector<Parsed>> take(std::string_view id);
-  std::unique_ptr<PodAccumulator> take_accumulator(std::string_view id);  // likewise, or null
 
  private:
   struct Group {
     std::string id;
-    std::string ns;
-    std::vector<std::string> unread;  // The last is read next.
+    std::vector<api::Related> sources;  // that remain; the last is being read
+    api::Key after;
+    api::LabelSelector selector;
     Omission omission;
     std::vector<Parsed> pods;
-    std::unique_ptr<PodAccumulator> accumulator;  // if set, it gets the Pods instead
   };
+  void add(const api::State& state, Group group);
 
   std::vector<Group> groups_;
-  size_t unread_ = 0;
+  size_t first_pods_ = 0;  // counted only until they are more than a slice
+  size_t pods_read_ = 0;
 };
 
 // For Controller::read_ahead: the Pods that the key's object controls.
 void read_controlled_pods(const Now& now, const api::Key& key, ReadAhead& pods);
-// The two halves of selected_pods(), for Controller::read_ahead and for the plan.
+// The Pods that a selector matches, for Controller::read_ahead and for the plan.
 void read_selected_pods(const Now& now,
                         std::string_view ns,
                         const api::LabelSelector& selector,
@@ -79,8 +67,6 @@ void read_selected_pods(const Now& now,
 std::vector<Parsed> take_selected_pods(const Now& now,
                                        std::string_view ns,
                                        const api::LabelSelector& selector);
-// If the owner controls more Pods than one turn should read, adds their keys and returns true.
-bool wake_many_pods(const Census& census, const api::Object& owner, std::set<api::Key>& keys);
 // What was read ahead for this plan under `id`, if anything.
 std::optional<std::vector<Parsed>> take_read_ahead(const Now& now, std::string_view id);
 

@@ -196,10 +196,8 @@ void wake_pod_and_claims(const News& change, const api::State&, Keys& keys) {
 }
 
 void wake_pods_naming(const News& change, const api::State& state, Keys& keys) {
-  api::for_each(state, api::kPod, change.after->ns(), [&](const api::ObjectRef& pod) {
-    if (names_resource_claims(*pod) && contains(pod->text(), change.after->name()))
-      keys.insert({&api::kPod, std::string(pod->ns()), std::string(pod->name())});
-  });
+  keys.insert_group(
+      state, api::related(api::Relation::kDeviceUser, {change.after->ns(), change.after->name()}));
 }
 
 void wake_claim_and_pods(const News& change, const api::State& state, Keys& keys) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // ResourceQuota: counts what a namespace uses (upstream pkg/controller/resourcequota).
 #include <algorithm>
-#include <memory>
 #include <optional>
 
 #include "api/quantity.h"
@@ -9,70 +8,14 @@
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/search.h"
-#include "controllers/census.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
-#include "controllers/read_ahead.h"
+#include "controllers/quota_sums.h"
 #include "controllers/rows.h"
 
 namespace coracle::controllers {
 
 namespace {
-
-// What Pods use of a quota. If its scopes change while they are read, that wakes its key again.
-class PodQuotaUsage final : public PodAccumulator {
- public:
-  PodQuotaUsage(const api::ObjectRef& quota, Wall now) : quota_(parse(quota)), now_(now) {}
-
-  // A Pod that should long be gone counts as ended.
-  void add(const api::Object& object) override {
-    json::Tree tree;
-    const json::Node pod = object.parse(tree);
-    if (const std::optional<Wall> end = api::quota_lets_go(pod)) {
-      if (*end <= now_)
-        pod.object("status").set("phase", "Failed");
-      else if (!next_end_ || *end < *next_end_)
-        next_end_ = end;
-    }
-    if (api::quota_covers(quota_.node, api::kPod, pod))
-      api::add_quota_usage(api::kPod, pod, usage_);
-  }
-
-  void report(Wall now, api::QuotaUsage& usage, api::Plan& plan) const {
-    for (const auto& [name, amount] : usage_)
-      usage[name] = api::capped_sum(usage[name], amount);
-    if (next_end_) look_again(plan, std::max(*next_end_ - now, Duration{}));
-  }
-
- private:
-  Parsed quota_;
-  Wall now_;
-  api::QuotaUsage usage_;
-  std::optional<Wall> next_end_;
-};
-
-void read_quota_pods(const Now& now, const api::Key& key, ReadAhead& pods) {
-  const api::ObjectRef quota = now.state.get(api::kResourceQuota, key.ns, key.name);
-  if (!quota || quota->deleting()) return;
-  json::Tree tree;
-  if (!api::quota_counts(quota->parse(tree)["spec"]["hard"], api::kPod)) return;
-  pods.accumulate(quota->uid(), key.ns, now.census.names_with(key.ns, {}),
-                  std::make_unique<PodQuotaUsage>(quota, now.wall));
-}
-
-void count_pods(const Now& now,
-                const api::ObjectRef& quota,
-                api::QuotaUsage& usage,
-                api::Plan& plan) {
-  std::unique_ptr<PodAccumulator> pods;
-  if (now.read_ahead != nullptr) pods = now.read_ahead->take_accumulator(quota->uid());
-  if (!pods) {
-    pods = std::make_unique<PodQuotaUsage>(quota, now.wall);
-    api::for_each(now.state, api::kPod, quota->ns(),
-                  [&](const api::ObjectRef& pod) { pods->add(*pod); });
-  }
-  static_cast<const PodQuotaUsage&>(*pods).report(now.wall, usage, plan);
-}
 
 Result<api::Plan> plan_quota(const Now& now, const api::Key& key) {
   api::Plan plan;
@@ -81,27 +24,17 @@ Result<api::Plan> plan_quota(const Now& now, const api::Key& key) {
   const Parsed quota = parse(object);
   const Parsed next = parse(object);
   const json::Node hard = quota.node["spec"]["hard"];
-  api::QuotaUsage usage;
-  for (const api::Kind* kind : api::all_kinds()) {
-    if (!kind->namespaced || !api::quota_counts(hard, *kind)) continue;
-    if (kind == &api::kPod) {
-      count_pods(now, object, usage, plan);
-      continue;
-    }
-    if (Census::counts(*kind)) {
-      if (!api::quota_covers(quota.node, *kind, {})) continue;
-      api::QuotaUsage one;
-      api::add_quota_usage(*kind, {}, one);
-      for (const auto& [name, amount] : one)
-        usage[name] += amount * now.census.count(*kind, key.ns);
-      continue;
-    }
-    api::for_each(now.state, *kind, key.ns, [&](const api::ObjectRef& each) {
-      json::Tree tree;
-      const json::Node node = api::quota_reads_content(*kind) ? each->parse(tree) : json::Node();
-      if (api::quota_covers(quota.node, *kind, node)) api::add_quota_usage(*kind, node, usage);
-    });
+  QuotaSums once;
+  std::optional<QuotaSums::Sum> sum;
+  do {
+    sum = (now.quotas != nullptr ? *now.quotas : once).sum_of(now.state, *object, now.wall);
+  } while (!sum && now.quotas == nullptr);
+  if (!sum) {
+    look_again(plan, {});
+    return plan;
   }
+  if (sum->next_end) look_again(plan, std::max(*sum->next_end - now.wall, Duration{}));
+  const api::QuotaUsage& usage = sum->usage;
   const json::Node status = next.node.object("status");
   status.set("hard", hard);
   status.object("used").clear();
@@ -147,9 +80,7 @@ void wake_quotas(const News& change, const api::State& state, Keys& keys) {
 }
 
 void first_keys(const api::State& state, Keys& keys) {
-  api::for_each(state, api::kResourceQuota, {}, [&](const api::ObjectRef& quota) {
-    keys.insert({&api::kResourceQuota, std::string(quota->ns()), std::string(quota->name())});
-  });
+  keys.insert_group(state, api::related(api::Relation::kAnyQuota));
 }
 
 constexpr Watch kWatches[] = {{nullptr, wake_quotas}};
@@ -157,6 +88,6 @@ constexpr Watch kWatches[] = {{nullptr, wake_quotas}};
 }  // namespace
 
 const Controller kResourceQuotaController{"resourcequota-controller", kWatches, plan_quota,
-                                          first_keys, read_quota_pods};
+                                          first_keys};
 
 }  // namespace coracle::controllers

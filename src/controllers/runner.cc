@@ -29,7 +29,15 @@ constexpr size_t kBodyBytesMax = size_t{1024} * 1024;
 constexpr size_t kUnlimitedNodesMax = 128;
 constexpr size_t kNodeCallsPerInterval = 1000;  // calls times nodes
 constexpr Duration kCallInterval = milliseconds(50);
-constexpr Duration kPausePerPod = nanoseconds(300'000);
+constexpr Duration kPausePerObject = nanoseconds(300'000);
+constexpr size_t kWindowKeys = 128;  // of each controller; more wait in its Backlog
+constexpr size_t kTakesPerTurn = 8;
+// A plan that reads more objects than these rests afterwards. Otherwise N changes that each wake it
+// would cost N times N reads.
+constexpr uint64_t kFreeReads = 512;
+constexpr uint64_t kFreeReadsPerCall = 8;
+constexpr Duration kRestMax = seconds(30);
+constexpr size_t kMemoriesMax = 2048;
 constexpr Duration kRetryDelayMax = seconds(60);
 constexpr Backoff kRetryBackoff(milliseconds(10), kRetryDelayMax);
 
@@ -47,6 +55,12 @@ constinit metrics::Family plan_durations({metrics::Endpoint::kServer, metrics::T
                                           "workqueue_work_duration_seconds",
                                           "Time that a controller takes to plan a key.", "name",
                                           kPlanBounds});
+
+News found_news(const api::ObjectRef& object, const Census& census) {
+  News news({api::ChangeType::kAdded, object->version(), {}, object}, census);
+  news.is_found = true;
+  return news;
+}
 
 bool is_ending_namespace(const Error& error) {
   return std::ranges::any_of(
@@ -92,7 +106,7 @@ void Runner::start() {
 
 // As if it had just come.
 void Runner::on_found(const api::ObjectRef& object) {
-  const News news({api::ChangeType::kAdded, object->version(), {}, object}, census_);
+  const News news = found_news(object, census_);
   census_.see(news);
   const api::ObjectWork work(kComponent, *object);
   if (work.is_quarantined()) return;
@@ -102,14 +116,34 @@ void Runner::on_found(const api::ObjectRef& object) {
 }
 
 void Runner::on_synced() {
-  seen_version_ = client_.state().version();
-  for (const Controller* controller : all_controllers()) {
-    if (controller->first_keys == nullptr) continue;
-    Keys keys;
-    controller->first_keys(client_.state(), keys);
-    enqueue(*controller, keys);
-  }
+  for (const Controller* controller : all_controllers())
+    on_rescan_begun(*controller);
   clock_.at_turn_end(*this);
+}
+
+void Runner::on_rescan_begun(const Controller& controller) {
+  if (controller.first_keys == nullptr) return;
+  Keys keys;
+  controller.first_keys(client_.state(), keys);
+  enqueue(controller, keys);
+}
+
+void Runner::on_rescanned(const Controller& controller, const api::ObjectRef& object) {
+  const api::ObjectWork work(kComponent, *object);
+  if (!work.is_quarantined()) wake(controller, found_news(object, census_));
+}
+
+bool Runner::idle() const {
+  return informer_.synced() && overdue_ == 0 && queued_.empty() && running_.empty() && !reading_ &&
+         !rescan_.is_running() &&
+         std::ranges::all_of(loads_, [](const auto& each) { return each.second.backlog.empty(); });
+}
+
+size_t Runner::queue_bytes() const {
+  size_t bytes = delayed_.bytes() + failures_.bytes();
+  for (const auto& [controller, load] : loads_)
+    bytes += load.backlog.bytes();
+  return bytes;
 }
 
 void Runner::wake(const Controller& controller, const News& news) {
@@ -129,20 +163,21 @@ void Runner::stop() {
     overdue_ += run.sent - run.answered;
   overdue_below_ = next_token_;
   timer_->disarm();
-  for (const Task& task : queued_)
-    queue_depths.subtract({task.controller->name});
+  for (const auto& [controller, load] : loads_)
+    queue_depths.set({controller->name}, 0);
   queue_.clear();
   queued_.clear();
   loads_.clear();
   submitting_.clear();
   reading_.reset();
   waiting_to_read_.clear();
-  answered_version_ = seen_version_ = 0;
   running_.clear();
   running_tasks_.clear();
-  failures_.clear();
-  delayed_.clear();
-  delayed_tasks_.clear();
+  failures_ = {};
+  delayed_ = {};
+  resting_.clear();
+  rescan_.clear();
+  quotas_.clear();
   chronicle_.stop();
   census_.clear();
   memories_.clear();
@@ -162,8 +197,7 @@ void Runner::heard_of(std::string_view node) {
 void Runner::on_change(const api::Change& change) {
   const News news(change, census_);
   census_.see(news);
-  seen_version_ = std::max(seen_version_, change.version);
-  if (reading_) clock_.at_turn_end(*this);
+  quotas_.see(change);
   chronicle_.see(change);
   if (change.type == api::ChangeType::kDeleted && !memories_.empty())
     memories_.erase({&change.after->kind(), std::string(change.after->ns()),
@@ -177,9 +211,44 @@ void Runner::on_change(const api::Change& change) {
 void Runner::enqueue(const Controller& controller, const Keys& keys) {
   for (const api::Key& key : keys)
     enqueue(Task{&controller, key});
+  for (const KeyGroup& group : keys.large_groups) {
+    loads_[&controller].backlog.add(group);
+    clock_.at_turn_end(*this);
+  }
 }
 
 void Runner::enqueue(Task task) {
+  Load& load = loads_[task.controller];
+  if ((load.queued < kWindowKeys && load.backlog.empty()) || queued_.contains(task))
+    return add_to_window(std::move(task));
+  if (load.backlog.size() >= kWindowKeys && queue_bytes() > queue_bytes_max_)
+    rescan_.request(*task.controller, clock_.now());
+  else if (load.backlog.add(task.key))
+    queue_depths.set({task.controller->name}, load.queued + load.backlog.size());
+  clock_.at_turn_end(*this);
+}
+
+void Runner::refill_windows() {
+  size_t backlog_bytes = 0;
+  for (auto& [controller, load] : loads_) {
+    for (size_t takes = 0;
+         takes < kTakesPerTurn && load.queued < kWindowKeys / 2 && !load.backlog.empty(); ++takes) {
+      for (api::Key& key : load.backlog.take_some(client_.state()))
+        add_to_window({controller, std::move(key)});
+    }
+    if (load.queued < kWindowKeys / 2 && !load.backlog.empty()) clock_.at_turn_end(*this);
+    if (!load.backlog.empty()) backlog_bytes += load.backlog.bytes();
+  }
+  if (backlog_bytes > queue_bytes_max_ / 8) return;
+  const bool was_running = rescan_.is_running();
+  rescan_.read_slice(client_.state(), clock_.now());
+  if (rescan_.is_running()) clock_.at_turn_end(*this);
+  if (was_running || rescan_.due_at()) set_timer();
+}
+
+void Runner::add_to_window(Task task) {
+  if (const auto rest = resting_.find(task); rest != resting_.end() && rest->second > clock_.now())
+    return delay(task, rest->second - clock_.now());
   if (const auto running = running_tasks_.find(task); running != running_tasks_.end()) {
     running_.find(running->second)->second.woken = true;
     return;
@@ -190,7 +259,8 @@ void Runner::enqueue(Task task) {
   }
   if (!queued_.insert(task).second) return;
   queue_adds.add({task.controller->name});
-  queue_depths.add({task.controller->name});
+  Load& load = loads_[task.controller];
+  queue_depths.set({task.controller->name}, ++load.queued + load.backlog.size());
   queue_.push_back(std::move(task));
   clock_.at_turn_end(*this);
 }
@@ -202,18 +272,22 @@ void Runner::on_turn_end() {
   for (const uint64_t number : std::exchange(submitting_, {}))
     submit_calls(number, budget);
   if (reading_) read_slice();
+  refill_windows();
   for (size_t i = 0; i < kKeysPerTurn; ++i) {
     std::optional<Task> task = take_task();
     if (!task) return;
-    const bool reads_ahead = needs_many_pods(*task);
-    if (reads_ahead && reading_) {
+    ReadAhead pods = pods_of(*task);
+    if (pods.needs_slices() && reading_) {
       waiting_to_read_.push_back(std::move(*task));
       continue;
     }
     queued_.erase(*task);
-    queue_depths.subtract({task->controller->name});
-    if (reads_ahead) {
-      reading_.emplace(Reading{std::move(*task), answered_version_, PlanMemory(plan_bytes_max_)});
+    Load& load = loads_[task->controller];
+    queue_depths.set({task->controller->name}, --load.queued + load.backlog.size());
+    if (!load.backlog.empty() || rescan_.is_running() || rescan_.due_at())
+      clock_.at_turn_end(*this);
+    if (pods.needs_slices()) {
+      reading_.emplace(Reading{std::move(*task), PlanMemory(plan_bytes_max_), std::move(pods)});
       clock_.at_turn_end(*this);
     } else {
       run(std::move(*task), nullptr, PlanMemory(plan_bytes_max_));
@@ -223,7 +297,7 @@ void Runner::on_turn_end() {
   if (queued_.size() > (reading_ ? waiting_to_read_.size() : 0)) clock_.at_turn_end(*this);
 }
 
-std::optional<Runner::Task> Runner::take_task() {
+std::optional<Task> Runner::take_task() {
   const auto pop = [](auto& tasks) {
     Task task = std::move(tasks.front());
     tasks.pop_front();
@@ -242,14 +316,12 @@ std::optional<Runner::Task> Runner::take_task() {
 }
 
 Now Runner::now_for(const Task& task, ReadAhead* pods, PlanMemory& memory) {
-  const auto failure = failures_.find(task);
-  const bool refused = failure != failures_.end() && failure->second.refusal;
   return {client_.state(),
           clock_.corrected_wall(),
           chronicle_,
           census_,
           ca_pem_,
-          refused ? &*failure->second.refusal : nullptr,
+          failures_.refusal_of(task),
           pod_cidr_,
           this,
           clock_.now(),
@@ -263,11 +335,14 @@ Now Runner::now_for(const Task& task, ReadAhead* pods, PlanMemory& memory) {
           &memory,
           &random_,
           scheduler_,
-          listeners_};
+          listeners_,
+          &quotas_};
 }
 
 ReadAhead Runner::pods_of(const Task& task) {
   ReadAhead pods;
+  if (task.controller->read_ahead == nullptr || census_.pod_count() <= ReadAhead::kPodsPerSlice)
+    return pods;
   const api::ObjectWork work(task.controller->name, client_.state(), task.key);
   PlanMemory memory(plan_bytes_max_);
   if (!work.is_quarantined())
@@ -275,43 +350,38 @@ ReadAhead Runner::pods_of(const Task& task) {
   return pods;
 }
 
-bool Runner::needs_many_pods(const Task& task) {
-  return task.controller->read_ahead != nullptr && census_.pod_count() > ReadAhead::kPodsPerSlice &&
-         pods_of(task).unread() > ReadAhead::kPodsPerSlice;
-}
-
 // The plan has a turn of its own, after the last slice.
 void Runner::read_slice() {
-  // An answer can come before its change, and a Pod that is overlooked would be created twice.
-  if (seen_version_ < reading_->own_writes) return;
   read_pacer_.request();
   if (read_pacer_.is_pausing()) return;
-  if (!reading_->pods)
-    reading_->pod_count = reading_->pods.emplace(pods_of(reading_->task)).unread();
-  if (reading_->pods->unread() > 0 && !reading_->memory.is_exceeded()) {
+  if (!reading_->pods.is_done() && !reading_->memory.is_exceeded()) {
     const api::ObjectWork work(reading_->task.controller->name, client_.state(),
                                reading_->task.key);
-    return reading_->pods->read_slice(client_.state(), reading_->memory);
+    return reading_->pods.read_slice(client_.state(), reading_->memory);
   }
   Reading done = std::move(*reading_);
   reading_.reset();
-  run(done.task, &*done.pods, done.memory);
+  run(done.task, &done.pods, done.memory);
   // While many Pods start, plans that only count them would take all the time there is.
   const auto running = running_tasks_.find(done.task);
   if (done.woken && (running == running_tasks_.end() ||
                      running_.find(running->second)->second.plan.calls.size() == 1))
-    read_pacer_.pause(kPausePerPod * static_cast<int64_t>(done.pod_count));
+    read_pacer_.pause(kPausePerObject * static_cast<int64_t>(done.pods.pods_read()));
   if (done.woken) enqueue(std::move(done.task));
 }
 
 void Runner::run(Task task, ReadAhead* pods, PlanMemory memory) {
-  forget_delay(task);  // the plan says when to look again
+  delayed_.remove(task);  // the plan says when to look again
+  set_timer();
   const api::ObjectWork work(task.controller->name, client_.state(), task.key);
   if (work.is_quarantined()) return;
   if (memory.is_exceeded()) return report_exceeded(task);
   const Now now = now_for(task, pods, memory);
   const Wall began = clock_.wall();  // only this clock advances within a turn
+  const uint64_t read_before = client_.state().objects_read();
   Result<api::Plan> plan = task.controller->plan(now, task.key);
+  rest_after(task, client_.state().objects_read() - read_before, plan ? plan->calls.size() : 0);
+  trim_memories();
   plan_durations.observe({task.controller->name}, clock_.wall() - began);
   if (memory.is_exceeded()) return report_exceeded(task);
   if (!plan) {
@@ -321,6 +391,24 @@ void Runner::run(Task task, ReadAhead* pods, PlanMemory memory) {
     return;
   }
   apply(std::move(task), std::move(plan).value());
+}
+
+void Runner::rest_after(const Task& task, uint64_t objects_read, size_t calls) {
+  const uint64_t free_reads = kFreeReads + kFreeReadsPerCall * calls;
+  if (objects_read <= free_reads) return;
+  std::erase_if(resting_, [this](const auto& each) { return each.second <= clock_.now(); });
+  resting_[task] =
+      clock_.now() +
+      std::min(kPausePerObject * static_cast<int64_t>(objects_read - free_reads), kRestMax);
+}
+
+// A plan must do without its Memory anyway, after an election. Those of Nodes are few.
+void Runner::trim_memories() {
+  if (memories_.size() <= kMemoriesMax + census_.nodes().size()) return;
+  size_t seen = 0;
+  std::erase_if(memories_, [&seen](const auto& each) {
+    return each.first.kind != &api::kNode && ++seen % 2 == 0;
+  });
 }
 
 void Runner::report_exceeded(const Task& task) {
@@ -338,7 +426,7 @@ void Runner::report_exceeded(const Task& task) {
 void Runner::apply(Task task, api::Plan plan) {
   if (plan.again_after) delay(task, *plan.again_after);
   if (plan.calls.empty()) {
-    failures_.erase(task);
+    failures_.clear(task);
     for (const api::Note& note : plan.notes)
       record(*task.controller, note);
     return;
@@ -410,7 +498,6 @@ void Runner::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   Load& load = loads_[run.task.controller];
   --load.calls;
   if (!load.held.empty()) clock_.at_turn_end(*this);
-  if (answer && *answer) answered_version_ = std::max(answered_version_, (*answer)->version());
   if (answer)
     note_success(run, call);
   else
@@ -462,7 +549,7 @@ void Runner::finish(Run run) {
     retry(run.task, std::move(run.refusal), run.may_succeed_soon || run.woken);
     return;
   }
-  failures_.erase(run.task);
+  failures_.clear(run.task);
   for (const api::Note& note : run.plan.notes) {
     if (!note.call) record(*run.task.controller, note);
   }
@@ -471,50 +558,39 @@ void Runner::finish(Run run) {
 
 void Runner::retry(const Task& task, std::optional<Refusal> refusal, bool may_succeed_soon) {
   queue_retries.add({task.controller->name});
-  Failure& failure = failures_[task];
-  failure.refusal = std::move(refusal);
-  ++failure.times;
-  delay(task, may_succeed_soon ? kRetryBackoff.after(failure.times) : kRetryDelayMax);
+  if (failures_.bytes() > queue_bytes_max_ / 4 && !failures_.contains(task))
+    return delay(task, kRetryDelayMax);
+  const uint32_t times = failures_.add(task, std::move(refusal));
+  delay(task, may_succeed_soon ? kRetryBackoff.after(times) : kRetryDelayMax);
 }
 
-// The earliest of several delays of a task counts.
+// Short delays always fit, because they end soon.
 void Runner::delay(const Task& task, Duration by) {
-  const Mono at = clock_.now() + by;
-  if (const auto known = delayed_tasks_.find(task); known != delayed_tasks_.end()) {
-    if (known->second <= at) return;
-    forget_delay(task);
-  }
-  delayed_tasks_[task] = at;
-  delayed_.emplace(at, task);
-  set_timer();
-}
-
-void Runner::forget_delay(const Task& task) {
-  const auto known = delayed_tasks_.find(task);
-  if (known == delayed_tasks_.end()) return;
-  for (auto [it, end] = delayed_.equal_range(known->second); it != end; ++it) {
-    if (it->second != task) continue;
-    delayed_.erase(it);
-    break;
-  }
-  delayed_tasks_.erase(known);
-  set_timer();
-}
-
-void Runner::set_timer() {
-  if (delayed_.empty())
-    timer_->disarm();
+  if (by > seconds(1) && delayed_.bytes() > queue_bytes_max_ / 2)
+    rescan_.request(*task.controller, clock_.now() + by);
   else
-    timer_->arm(delayed_.begin()->first);
+    delayed_.add(task, clock_.now() + by);
+  set_timer();
+}
+
+// A rescan that is overdue waits for room in the queues, and not for the time.
+void Runner::set_timer() {
+  std::optional<Mono> at = delayed_.earliest();
+  if (const std::optional<Mono> rescan = rescan_.due_at(); rescan && *rescan > clock_.now())
+    at = std::min(at.value_or(*rescan), *rescan);
+  if (at)
+    timer_->arm(*at);
+  else
+    timer_->disarm();
 }
 
 void Runner::on_alarm(port::Timer&) {
-  while (!delayed_.empty() && delayed_.begin()->first <= clock_.now()) {
-    Task task = std::move(delayed_.begin()->second);
-    delayed_.erase(delayed_.begin());
-    delayed_tasks_.erase(task);
-    enqueue(std::move(task));
+  for (size_t i = 0; i < kTakesPerTurn * kWindowKeys; ++i) {
+    std::optional<Task> task = delayed_.take_due(clock_.now());
+    if (!task) break;
+    enqueue(std::move(*task));
   }
+  if (rescan_.due_at()) clock_.at_turn_end(*this);
   set_timer();
 }
 

@@ -17,17 +17,28 @@
 #include "api/pacer.h"
 #include "api/turn_budget.h"
 #include "base/time_zone.h"
+#include "controllers/backlog.h"
 #include "controllers/census.h"
 #include "controllers/chronicle.h"
 #include "controllers/controller.h"
+#include "controllers/delayed_tasks.h"
+#include "controllers/quota_sums.h"
 #include "controllers/read_ahead.h"
+#include "controllers/rescan.h"
+#include "controllers/task_failures.h"
 #include "port/clock.h"
 #include "port/disk.h"
 #include "port/random.h"
 
 namespace coracle::controllers {
 
-class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, TimeZones, Memories {
+class Runner final : api::Informed,
+                     api::Caller,
+                     port::TurnEnd,
+                     port::Alarm,
+                     TimeZones,
+                     Memories,
+                     Rescan::Listener {
  public:
   Runner(api::Client& client,
          port::Clock& clock,
@@ -51,19 +62,17 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   void allocate_from(const api::AddressPool& pool) { pool_ = &pool; }
   // For the objects that one plan holds at once.
   void limit_plan_memory(size_t bytes) { plan_bytes_max_ = bytes; }
+  // For the keys that wait. Beyond it, keys are dropped and found again by a Rescan.
+  void limit_queue_memory(size_t bytes) { queue_bytes_max_ = bytes; }
+  size_t queue_bytes() const;
+  size_t node_bytes() const { return census_.bytes(); }
+  size_t plan_bytes() const { return reading_ ? reading_->memory.used() : 0; }
   void start();
   void stop();
   void heard_of(std::string_view node);  // it lives, though its Lease was not written
-  bool idle() const {
-    return informer_.synced() && overdue_ == 0 && queued_.empty() && running_.empty() && !reading_;
-  }  // nothing to do now; delayed keys may wait
+  bool idle() const;                     // nothing to do now; delayed keys may wait
 
  private:
-  struct Task {  // one key of one controller
-    const Controller* controller = nullptr;
-    api::Key key;
-    friend auto operator<=>(const Task&, const Task&) = default;
-  };
   struct Run {  // a plan being applied; its calls have the tokens from its number on
     Task task;
     api::Plan plan;
@@ -79,10 +88,8 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   };
   struct Reading {  // a task whose Pods are read before it is planned
     Task task;
-    uint64_t own_writes = 0;  // the version that the census must have reached to name the Pods
     PlanMemory memory;
-    std::optional<ReadAhead> pods = {};
-    size_t pod_count = 0;
+    ReadAhead pods;
     bool woken = false;
   };
   struct Load {  // of one controller
@@ -90,10 +97,8 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
     size_t calls = 0;      // without an answer
     size_t bytes = 0;      // of its plans that are being applied
     std::list<Task> held;  // taken from the queue while it had too many
-  };
-  struct Failure {
-    uint32_t times = 0;
-    std::optional<Refusal> refusal;
+    size_t queued = 0;     // its part of queued_
+    Backlog backlog;
   };
 
   void on_found(const api::ObjectRef& object) override;
@@ -104,13 +109,18 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
+  void on_rescan_begun(const Controller& controller) override;
+  void on_rescanned(const Controller& controller, const api::ObjectRef& object) override;
   void wake(const Controller& controller, const News& news);
   void enqueue(const Controller& controller, const Keys& keys);
   void enqueue(Task task);
+  void add_to_window(Task task);
+  void refill_windows();
+  void rest_after(const Task& task, uint64_t objects_read, size_t calls);
+  void trim_memories();
   std::optional<Task> take_task();
   Now now_for(const Task& task, ReadAhead* pods, PlanMemory& memory);
   ReadAhead pods_of(const Task& task);
-  bool needs_many_pods(const Task& task);
   void read_slice();
   void run(Task task, ReadAhead* pods, PlanMemory memory);
   void report_exceeded(const Task& task);
@@ -122,7 +132,6 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   void finish(Run run);
   void retry(const Task& task, std::optional<Refusal> refusal, bool may_succeed_soon = true);
   void delay(const Task& task, Duration by);
-  void forget_delay(const Task& task);
   void set_timer();
   void record(const Controller& controller, const api::Note& note, std::string_view detail = {});
 
@@ -132,7 +141,7 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   api::Informer informer_;
   Chronicle chronicle_;
   std::deque<Task> queue_;
-  std::set<Task> queued_;  // also those that are held
+  std::set<Task> queued_;  // The window of each controller; also those that are held.
   std::map<const Controller*, Load> loads_;
   // One task reads at a time, as its Pods take much memory. The others stay in queued_.
   std::list<uint64_t> submitting_;  // runs whose round did not fit into one turn
@@ -140,13 +149,13 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   api::Pacer read_pacer_{clock_, *this};
   std::optional<Reading> reading_;
   std::list<Task> waiting_to_read_;
-  uint64_t answered_version_ = 0;  // the newest that a call was answered with
-  uint64_t seen_version_ = 0;      // the newest that the census shows
   std::map<uint64_t, Run> running_;
   std::map<Task, uint64_t> running_tasks_;
-  std::map<Task, Failure> failures_;
-  std::multimap<Mono, Task> delayed_;
-  std::map<Task, Mono> delayed_tasks_;
+  TaskFailures failures_;
+  DelayedTasks delayed_;
+  std::map<Task, Mono> resting_;  // until then, after a plan that has read much
+  Rescan rescan_{*this};
+  QuotaSums quotas_;
   std::map<const Controller*, std::unique_ptr<api::EventRecorder>> recorders_;
   std::unique_ptr<port::Timer> timer_;
   std::string ca_pem_;
@@ -157,6 +166,7 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   Signer* signer_ = nullptr;
   port::Disk* disk_ = nullptr;
   size_t plan_bytes_max_ = SIZE_MAX;
+  size_t queue_bytes_max_ = SIZE_MAX;
   uint64_t next_token_ = 1;
   size_t overdue_ = 0;          // calls of the time before stop() whose outcome is not known yet
   uint64_t overdue_below_ = 0;  // their tokens are

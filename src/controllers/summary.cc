@@ -111,20 +111,12 @@ void PlanMemory::hold(Parsed object, std::vector<Parsed>& list) {
   list.push_back(std::move(object));
 }
 
-void hold(const Now& now, Parsed object, std::vector<Parsed>& list) {
-  if (now.memory == nullptr) return list.push_back(std::move(object));
-  now.memory->hold(std::move(object), list);
-}
-
-std::vector<Parsed> selected_pods(const Now& now,
-                                  std::string_view ns,
-                                  const api::LabelSelector& selector) {
-  std::vector<Parsed> pods;
-  for (const std::string_view name : now.census.names_with(ns, selector)) {
-    if (const api::ObjectRef pod = now.state.get(api::kPod, ns, name))
-      hold(now, summarize(*pod), pods);
-  }
-  return pods;
+bool hold(const Now& now, Parsed object, std::vector<Parsed>& list) {
+  if (now.memory == nullptr)
+    list.push_back(std::move(object));
+  else
+    now.memory->hold(std::move(object), list);
+  return now.memory == nullptr || !now.memory->is_exceeded();
 }
 
 }  // namespace coracle::controllers

@@ -29,6 +29,7 @@ class PlanMemory {
  public:
   explicit PlanMemory(size_t limit) : limit_(limit) {}
   size_t limit() const { return limit_; }
+  size_t used() const { return used_; }
   bool is_exceeded() const { return used_ > limit_; }
   void hold(Parsed object, std::vector<Parsed>& list);  // does nothing once it is exceeded
 
@@ -37,12 +38,7 @@ class PlanMemory {
   size_t used_ = 0;
 };
 
-// Adds the object to a list of the plan, within the plan's memory.
-void hold(const Now& now, Parsed object, std::vector<Parsed>& list);
-
-// Summaries of the Pods of a namespace that the selector matches, in order of name.
-std::vector<Parsed> selected_pods(const Now& now,
-                                  std::string_view ns,
-                                  const api::LabelSelector& selector);
+// Adds the object to a list of the plan, within the plan's memory. False: that is exceeded.
+bool hold(const Now& now, Parsed object, std::vector<Parsed>& list);
 
 }  // namespace coracle::controllers

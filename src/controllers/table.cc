@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include "api/relations.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
 #include "controllers/rows.h"
@@ -60,6 +61,20 @@ std::span<const Controller* const> all_controllers() {
   return kControllers;
 }
 
+void Keys::insert_group(const api::State& state, api::Related members, const api::Kind* kind) {
+  constexpr size_t kFew = 128;
+  const KeyGroup group{members, kind};
+  std::vector<api::Key> few;
+  api::for_each_related_key(state, members, nullptr, [&few](const api::Key& key) {
+    few.push_back(key);
+    return few.size() <= kFew;
+  });
+  if (few.size() > kFew) return large_groups.push_back(group);
+  for (api::Key& key : few) {
+    if (group.includes(key)) insert(std::move(key));
+  }
+}
+
 void wake_itself(const News& change, const api::State&, Keys& keys) {
   keys.insert(
       {&change.after->kind(), std::string(change.after->ns()), std::string(change.after->name())});
@@ -82,17 +97,24 @@ void wake_adopters_of(const api::Kind& owners,
   if (change.before && has_same_owners(*change.before, object) &&
       has_same_labels(*change.before, object))
     return;  // who wants it has been asked
-  json::Tree tree;
-  json::Node orphan;
-  api::for_each(state, owners, object.ns(), [&](const api::ObjectRef& owner) {
-    if (!orphan) orphan = parse_head(object, tree);
-    json::Tree owner_tree;
-    const json::Node node = owner->parse(owner_tree);
-    if (api::LabelSelector::from_object(node["spec"]["selector"])
-            .matches(orphan["metadata"]["labels"])) {
-      keys.insert({&owners, std::string(owner->ns()), std::string(owner->name())});
-    }
-  });
+  wake_selectors_of(owners, object, state, keys);
+}
+
+void wake_selectors_of(const api::Kind& kind,
+                       const api::Object& object,
+                       const api::State& state,
+                       Keys& keys) {
+  for (const api::Related group : api::selectors_of(kind, object)) {
+    api::for_each_related(state, group, [&](const api::ObjectRef& each) {
+      json::Tree tree;
+      const json::Node selector = api::parse_part(*each, {"spec", "selector"}, tree);
+      if (matches_labels(&kind == &api::kReplicationController
+                             ? api::LabelSelector::from_map(selector)
+                             : api::LabelSelector::from_object(selector),
+                         object))
+        keys.insert({&kind, std::string(each->ns()), std::string(each->name())});
+    });
+  }
 }
 
 }  // namespace coracle::controllers

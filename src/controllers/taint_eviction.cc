@@ -80,7 +80,7 @@ Result<api::Plan> plan_eviction(const Now& now, const api::Key& key) {
   const json::Node taints = node->parse(tree)["spec"]["taints"];
   std::string& doomed = now.memories->of(key).doomed;
   const std::string doomed_before = std::exchange(doomed, {});
-  now.census.for_each_pod_on(now.state, key.name, [&](const Parsed& pod) {
+  for_each_pod_on(now.state, key.name, &plan, [&](const Parsed& pod) {
     if (pod.ref->deleting()) return;
     const Stay stay = stay_with(now, pod, taints);
     if (stay.for_ever) {

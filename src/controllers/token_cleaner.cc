@@ -95,10 +95,9 @@ void wake_token(const News& change, const api::State& state, Keys& keys) {
   if (contains(text, kBootstrap) || contains(text, kAccountToken)) wake_itself(change, state, keys);
 }
 
-void wake_tokens_of(const News& change, const api::State&, Keys& keys) {
-  if (change.type != api::ChangeType::kDeleted) return;
-  for (api::Key& key : change.census.account_tokens(change.after->ns()))
-    keys.insert(std::move(key));
+void wake_tokens_of(const News& change, const api::State& state, Keys& keys) {
+  if (change.type == api::ChangeType::kDeleted)
+    keys.insert_group(state, api::related(api::Relation::kAccountToken, {change.after->ns()}));
 }
 
 constexpr Watch kWatches[] = {{&api::kSecret, wake_token}, {&api::kServiceAccount, wake_tokens_of}};

@@ -16,6 +16,7 @@
 #include "daemon/daemon_run.h"
 #include "daemon/linux_platform.h"
 #include "daemon/log_saver.h"
+#include "daemon/memory/kill_count.h"
 #include "daemon/option_checks.h"
 #include "node/memory_limit.h"
 #include "port/linux/problem_log.h"
@@ -87,6 +88,7 @@ Result<int> run_daemon(const Config& given) {
   std::optional<port_linux::IsolatedNetwork> isolation;
   if (config.rehearsal) isolation.emplace(TRY(isolate_rehearsal(config)));
   std::unique_ptr<port_linux::PidFile> pid_file;
+  std::optional<KillCount> kill_count;
   Lifecycle lifecycle;
   bool is_restart = false;
   while (lifecycle.phase() != Phase::kStopped && !port_linux::was_asked_to_stop()) {
@@ -98,6 +100,8 @@ Result<int> run_daemon(const Config& given) {
     machine.budget().request_bytes_max = budget::request_bytes_max(available);
     machine.budget().process_bytes_max = available;
     machine.budget().process_fits_in = port_linux::fits_in_memory;
+    machine.budget().heap_bytes = port_linux::anonymous_bytes;
+    machine.budget().shares.divide(available, config.role == "server");
     if (config.memory_budget.empty())
       machine.budget().agent_bytes_max = budget::default_agent_bytes(available);
     TRY(machine.disk().make_directories(config.run_dir, 0755));
@@ -105,8 +109,10 @@ Result<int> run_daemon(const Config& given) {
       pid_file = TRY(port_linux::PidFile::take(config.pid_file));
       start_log(config);
       start_quarantine(machine.disk(), config);
+      kill_count.emplace(machine.disk(), config.run_dir);
       port_linux::on_fatal_signal(note_fatal_signal);
     }
+    machine.budget().memory_kills = kill_count->kills();
     LogSaver log_saver(machine);
     const DaemonRun run(lifecycle, platform, config);
     platform.run();

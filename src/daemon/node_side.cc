@@ -115,6 +115,7 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
   chosen.nfs = &port_linux::nfs_client();
   chosen.block_devices = &port_linux::block_devices();
   attachments_ = make_attachments(machine_, config_, layout);
+  attachments_->charge_to(machine_.budget().shares);
   attachments_->use_pod_ranges_of(clients.proxy.state());
   chosen.attachments = attachments_.get();
   if (!role.is_server) drop_restricted_labels(clients.node.state(), chosen);

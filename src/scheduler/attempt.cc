@@ -19,6 +19,7 @@ namespace {
 // Upstream's podInitialBackoffSeconds and podMaxBackoffSeconds.
 constexpr Backoff kPodBackoff(seconds(1), seconds(10));
 constexpr Duration kTellAgain = minutes(5);
+constexpr size_t kUntriedMany = 256;
 constexpr size_t kToldPerTurn = 64;
 constexpr size_t kBoundMax = 8192;  // whose Events wait; of more nothing is told
 
@@ -126,7 +127,10 @@ void Scheduler::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   if (overdue_ > 0) --overdue_;
   if (const auto verdict = verdicts_.extract(token); verdict && !answer)
     try_again(verdict.mapped());
-  if (!queue_.empty()) clock_.at_turn_end(*this);
+  if (!queue_.empty())
+    clock_.at_turn_end(*this);
+  else
+    plan_refill();
   if (on_claim_answer(token, answer)) return;
   if (on_volume_answer(token, answer) || on_eviction_answer(token, answer)) return;
   const auto found = bindings_.find(token);
@@ -196,8 +200,10 @@ Scheduler::Stuck& Scheduler::back_off(const PodName& name, Candidate what) {
 // After its back-off, whether something helps or not.
 void Scheduler::try_again(const PodName& name) {
   const auto stuck = stuck_.find(name);
-  if (stuck == stuck_.end()) return;
-  stuck->second.helped_by = kAnyHelp;
+  if (stuck == stuck_.end())
+    is_pass_due_ = !parked_.empty();
+  else
+    stuck->second.helped_by = kAnyHelp;
   retry_due_ = true;
   clock_.at_turn_end(*this);
 }
@@ -232,6 +238,7 @@ void Scheduler::fail(const Attempt& attempt, const Choice& choice) {
   if (!verdict.node.empty()) stuck.helped_by |= kPodGone | kNodeTaints | kNodeGone;
   stuck.helps_seen = helps_;  // room that it gave up itself is for others
   wanted_ |= stuck.helped_by;
+  if (attempt.what.is_retried) retried_.push_back(attempt.name);
   report_unschedulable(attempt.name, object, verdict);
 }
 
@@ -244,8 +251,15 @@ void Scheduler::report_unschedulable(const PodName& name,
   const json::Node pod = object->parse(tree);
   const Difference difference = compare(pod, verdict);
   Stuck& stuck = stuck_.find(name)->second;
-  stuck.is_report_due = false;
-  if (difference == Difference::kNone && clock_.now() < stuck.tell_again) return;
+  // A report costs far more than a try, and many Pods may wait for their first.
+  stuck.is_report_due = stuck.is_unreported =
+      difference == Difference::kMore && verdict.node.empty() && untried_.size() > kUntriedMany;
+  if (stuck.is_unreported) {
+    if (!timer_->armed()) timer_->arm(clock_.now() + kDeferredReportInterval);
+    return;
+  }
+  if (difference == Difference::kNone && (stuck.what.is_retried || clock_.now() < stuck.tell_again))
+    return;
   if (difference != Difference::kMore) {
     if (!repeated_reports_.allows({}, clock_.now())) {
       stuck.is_report_due = true;

@@ -21,6 +21,7 @@ constexpr std::string_view kZone = "topology.kubernetes.io/zone";
 
 // A shape takes up to seven times the bytes of its key. What keys have beyond the size of an
 // ordinary one comes from a pool, of which a namespace gets a third.
+constexpr size_t kShapeBytesPerKeyByte = 5;  // for usual ones
 constexpr size_t kOrdinaryKeyBytes = size_t{8} * 1024;
 constexpr size_t kNamespaceKeyBytesMax = size_t{512} * 1024;
 constexpr size_t kPoolKeyBytesMax = 3 * kNamespaceKeyBytesMax;
@@ -169,7 +170,7 @@ void Board::clear() {
   loaded_images_.clear();
   architectures_.clear();
   maps_.clear();
-  area_lists_ = 0;
+  area_lists_ = shape_bytes_ = 0;
   aloof_pods_ = choosy_pods_ = 0;
 }
 
@@ -236,6 +237,8 @@ Shape& Board::shape_of(json::Node pod, const Shape* former) {
       shape->resource_claims.emplace_back(claim);
   }
   Shape& made = *shape;
+  made.bytes = sizeof(Shape) + made.tree->bytes() + kShapeBytesPerKeyByte * key.size();
+  shape_bytes_ += made.bytes;
   by_ns_[made.ns].push_back(&made);
   shapes_.emplace(std::move(key), std::move(shape));
   return made;
@@ -255,18 +258,22 @@ bool Board::fits_pool(std::string_view ns, size_t bytes, const Shape* former) co
 
 // Shapes that no pod has are kept for the next pod that is like them, but not for ever.
 void Board::sweep() {
-  for (auto it = shapes_.begin(); it != shapes_.end();) {
-    Shape& shape = *it->second;
-    if (shape.pods + shape.held > 0) {
-      ++it;
-      continue;
-    }
-    std::vector<Shape*>& siblings = by_ns_[shape.ns];
-    std::erase(siblings, &shape);
-    if (siblings.empty()) by_ns_.erase(shape.ns);
-    it = shapes_.erase(it);
+  const auto is_unused = [](const Shape* shape) { return shape->pods + shape->held == 0; };
+  for (auto ns = by_ns_.begin(); ns != by_ns_.end();) {
+    std::erase_if(ns->second, is_unused);
+    ns = ns->second.empty() ? by_ns_.erase(ns) : std::next(ns);
   }
-  sweep_at_ = 2 * shapes_.size() + kUnusedShapesMin;
+  std::erase_if(shapes_, [&](const auto& each) {
+    if (is_unused(each.second.get())) shape_bytes_ -= each.second->bytes;
+    return is_unused(each.second.get());
+  });
+  sweep_at_ = shapes_.size() + shapes_.size() / 4 + kUnusedShapesMin;
+}
+
+size_t Board::bytes() const {
+  constexpr size_t kPlacedBytes = sizeof(Placed) + 250;    // with its names
+  constexpr size_t kNodeBytes = sizeof(BoardNode) + 1000;  // with the usual labels and images
+  return shape_bytes_ + placed_.size() * kPlacedBytes + nodes_.size() * kNodeBytes;
 }
 
 void Board::forget_areas() {

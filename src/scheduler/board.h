@@ -54,6 +54,7 @@ struct Shape {
   // The same by value of a topology label; made when first asked for, then kept (Board::areas_of).
   using Areas = std::unordered_map<std::string, Count, AreaHash, std::equal_to<>>;
   mutable std::map<std::string, Areas, std::less<>> areas;
+  size_t bytes = 0;  // of its memory, roughly
   uint32_t pods = 0;
   uint32_t held = 0;  // by others than placed pods: keeps it from being swept
 };
@@ -135,6 +136,7 @@ class Board {
   // Selectors of what the pod belongs to: its controller and the Services that select it.
   std::vector<api::LabelSelector> family_selectors(const Shape& shape) const;
   void forget_services() { ++services_age_; }  // one has changed
+  size_t bytes() const;                        // of its memory, roughly
   const api::State* state() const { return state_; }
   const DeviceInventory& devices() const { return devices_; }
   DeviceInventory& devices() { return devices_; }
@@ -170,6 +172,7 @@ class Board {
   uint32_t next_id_ = 1;
   static constexpr size_t kUnusedShapesMin = 16;  // before a sweep; each takes about 5 KiB
   size_t sweep_at_ = kUnusedShapesMin;
+  size_t shape_bytes_ = 0;
   size_t aloof_pods_ = 0;
   size_t choosy_pods_ = 0;
 };

@@ -32,11 +32,6 @@ constinit metrics::Family pending_pods(
     {metrics::Endpoint::kServer, metrics::Type::kGauge, "scheduler_pending_pods",
      "Pods that wait to be tried, or for a change of the cluster.", "queue"});
 
-void count_pending(size_t active, size_t unschedulable) {
-  pending_pods.set({"active"}, active);
-  pending_pods.set({"unschedulable"}, unschedulable);
-}
-
 bool has_more(const Amounts& now, const Amounts& before) {
   if (now.cpu > before.cpu || now.memory > before.memory || now.storage > before.storage)
     return true;
@@ -171,7 +166,17 @@ void Scheduler::stop() {
   telling_ = false;
   board_.clear();
   wanted_ = 0;
-  count_pending(0, 0);
+  untried_ = parked_ = retries_ = {};
+  parked_wants_ = 0;
+  is_pass_due_ = false;
+  overfull_nodes_.clear();
+  nodes_to_recount_.clear();
+  count_pending();
+}
+
+void Scheduler::count_pending() {
+  pending_pods.set({"active"}, queue_.size() + untried_.size());
+  pending_pods.set({"unschedulable"}, stuck_.size() + parked_.size() + retries_.size());
 }
 
 void Scheduler::on_found(const api::ObjectRef& object) {
@@ -185,11 +190,11 @@ void Scheduler::on_change(const api::Change& change) {
   if (kind == &api::kNode)
     see_node(change);
   else if (kind == &api::kPod && change.type == api::ChangeType::kDeleted)
-    forget(name_of(*change.after));
+    forget(*change.after);
   else if (kind == &api::kPod && is_own_binding(change))
     settle(name_of(*change.after));
   else if (kind == &api::kPod && !goes_on_in_place(change))
-    see_pod(*change.after);
+    see_pod(*change.after, change.before ? &*change.before : nullptr);
   else if (kind == &api::kNamespace || api::is_attachment_kind(*kind))
     help(kOther);
   else if (kind == &api::kService)
@@ -205,7 +210,7 @@ void Scheduler::on_change(const api::Change& change) {
     see_devices(change);
   else if (kind == &api::kEvent && std::exchange(telling_, false) && !bound_.empty())
     clock_.at_turn_end(*this);
-  if (kind == &api::kPod) count_pending(queue_.size(), stuck_.size());
+  if (kind == &api::kPod) count_pending();
 }
 
 void Scheduler::see_node(const api::Change& change) {
@@ -218,6 +223,7 @@ void Scheduler::see_node(const api::Change& change) {
     for (const PodName& pod : homeless)
       dismiss(pod, name);
     board_.remove_node(name);
+    overfull_nodes_.erase(name);
     return help(kNodeGone);
   }
   if (change.before &&
@@ -228,6 +234,10 @@ void Scheduler::see_node(const api::Change& change) {
   const BoardNode* known = board_.node(name);
   if (known != nullptr && is_same(known->offer, offer)) return;
   const uint32_t by = known == nullptr ? uint32_t{kNodeAdded} : help_of(known->offer, offer);
+  if (informer_.synced() && (known == nullptr || overfull_nodes_.contains(name))) {
+    nodes_to_recount_.insert(name);
+    clock_.at_turn_end(*this);
+  }
   board_.set_node(std::move(offer));
   if (by != 0) help(by);
 }
@@ -237,7 +247,14 @@ void Scheduler::see_devices(const api::Change& change) {
   help(kDevices);
 }
 
-void Scheduler::forget(const PodName& name) {
+void Scheduler::forget(const api::Object& pod) {
+  const PodName name = name_of(pod);
+  drop_deferred(pod);
+  if (const Placed* placed = board_.placed(name);
+      placed != nullptr && overfull_nodes_.contains(placed->node)) {
+    nodes_to_recount_.insert(placed->node);
+    clock_.at_turn_end(*this);
+  }
   if (board_.release(name)) help(kPodGone);
   dequeue(name);
   preparing_.erase(name);
@@ -245,16 +262,25 @@ void Scheduler::forget(const PodName& name) {
   dismiss(name);
 }
 
-void Scheduler::see_pod(const api::Object& object) {
+void Scheduler::see_pod(const api::Object& object, const api::Object* before) {
   const PodName name = name_of(object);
   json::Tree tree;
   const json::Node pod = api::parse_unmanaged(object.text(), tree);
-  if (api::has_ended(pod)) return forget(name);
+  if (api::has_ended(pod)) return forget(object);
   if (!pod["spec"]["nodeName"].string().empty()) return see_placed(name, object, pod);
-  if (object.deleting()) return forget(name);  // it cannot be bound any more
+  if (object.deleting()) return forget(object);  // it cannot be bound any more
   const bool gated = pod["spec"]["schedulingGates"].size() > 0;
   if (profile_of(pod) == nullptr || gated || board_.placed(name) != nullptr) return;
+  if (!defer(object, before)) consider(name, object, pod, false);
+}
+
+void Scheduler::consider(const PodName& name,
+                         const api::Object& object,
+                         json::Node pod,
+                         bool is_retried) {
+  if (profile_of(pod) == nullptr || pod["spec"]["schedulingGates"].size() > 0) return;
   Candidate what = read(object, pod);
+  what.is_retried = is_retried;
   // Its status changes when the claims are made from their templates.
   if (std::ranges::count(what.shape->resource_claims, std::string()) > 0) return;
   // A pod that waits for the cluster to change is looked at again only when it asks for less.
@@ -291,6 +317,11 @@ void Scheduler::see_placed(const PodName& name, const api::Object& object, json:
   const std::string node(pod["spec"]["nodeName"].string());
   json::Tree tree;
   const Placed* known = board_.placed(name);
+  drop_deferred(object);
+  if (known == nullptr && !has_room_to_count(node)) {
+    if (board_.node(node) != nullptr) overfull_nodes_.insert(node);
+    return;
+  }
   Shape& shape = board_.shape_of(api::as_allocated(pod, api::Deferred::kCounts, tree),
                                  known == nullptr ? nullptr : known->shape);
   const bool is_alike = known != nullptr && known->node == node && known->shape == &shape;
@@ -329,6 +360,7 @@ void Scheduler::help(uint32_t by) {
   for (size_t bit = 0; bit < kHelps; ++bit) {
     if ((by >> bit & 1u) != 0) helped_[bit] = helps_;
   }
+  if ((by & parked_wants_) != 0 && !std::exchange(is_pass_due_, true)) clock_.at_turn_end(*this);
   if ((by & wanted_) == 0 || stuck_.empty()) return;
   retry_due_ = true;
   clock_.at_turn_end(*this);
@@ -346,8 +378,14 @@ Scheduler::Candidate Scheduler::read(const api::Object& object, json::Node pod) 
   const auto created = parse_rfc3339(pod["metadata"]["creationTimestamp"].string());
   const auto stuck = stuck_.find(name_of(object));
   const Shape* former = stuck == stuck_.end() ? nullptr : stuck->second.what.shape.get();
-  return {object.version(), created.value_or(Wall()), std::string(object.uid()), profile_of(pod),
-          hold(board_.shape_of(pod, former))};
+  constexpr size_t kEntryBytes = 512;
+  Shape& shape = board_.shape_of(pod, former);
+  return {object.version(),
+          created.value_or(Wall()),
+          std::string(object.uid()),
+          profile_of(pod),
+          hold(shape),
+          charge(window_bytes_, shape.bytes + kEntryBytes)};
 }
 
 void Scheduler::enqueue(const PodName& name, Candidate what) {
@@ -365,7 +403,9 @@ void Scheduler::dequeue(const PodName& name) {
 
 void Scheduler::on_turn_end() {
   if (!informer_.synced() || overdue_ > 0) return;  // nodes may be fuller than they look yet
+  count_surplus_pods();
   if (retry_due_) retry_stuck();
+  if (under_way_ < kCallsMax) refill_window();
   const api::TurnBudget budget(clock_);
   for (size_t i = 0; i < kPodsPerTurn && !queue_.empty() && under_way_ < kCallsMax; ++i) {
     const auto next = queue_.extract(queue_.begin());
@@ -373,13 +413,16 @@ void Scheduler::on_turn_end() {
     const PodName& pod = next.value().pod;
     const api::ObjectWork work("scheduler", client_.state(), {&api::kPod, pod.ns, pod.name});
     if (!work.is_quarantined()) schedule(next.value());
-    if (budget.is_spent()) break;
+    if (budget.is_spent() || is_outranked()) break;
   }
-  count_pending(queue_.size(), stuck_.size());
+  park_stuck_pods();
+  count_pending();
+  if (queue_.empty()) tell_bound();
+  if (under_way_ >= kCallsMax) return;  // on_answer() goes on
   if (queue_.empty())
-    tell_bound();
-  else if (under_way_ < kCallsMax)
-    clock_.at_turn_end(*this);  // else on_answer() goes on
+    plan_refill();
+  else
+    clock_.at_turn_end(*this);
 }
 
 void Scheduler::on_alarm(port::Timer& timer) {

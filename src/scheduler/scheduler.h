@@ -17,11 +17,13 @@
 #include "api/client.h"
 #include "api/event_recorder.h"
 #include "api/informer.h"
+#include "api/pacer.h"
 #include "api/pod/relocation.h"
 #include "budget/rate_limit.h"
 #include "port/clock.h"
 #include "port/random.h"
 #include "scheduler/board.h"
+#include "scheduler/pod_backlog.h"
 #include "scheduler/preempt.h"
 
 namespace coracle::scheduler {
@@ -39,11 +41,24 @@ class Scheduler final : public api::Relocation,
 
   // Beside the default one, which a profile of its name replaces. Before start().
   void add_profile(Profile profile);
-  void start();  // on the leader only
+  // For the Pods that wait. Of further ones it keeps only the names.
+  void limit_window_memory(size_t bytes) { window_bytes_max_ = bytes; }
+  size_t bytes() const;  // of all its memory, roughly
+  void start();          // on the leader only
   void stop();
   Answer find_other_node(const api::Object& pod, const std::vector<std::string>& nodes) override;
 
  private:
+  // Counts in window_bytes_ for as long as it lives.
+  struct Refund {
+    size_t bytes;
+    void operator()(size_t* total) const { *total -= bytes; }
+  };
+  using Charge = std::unique_ptr<size_t, Refund>;
+  static Charge charge(size_t& total, size_t bytes) {
+    total += bytes;
+    return {&total, {bytes}};
+  }
   // What matters of a pod without a node, so that it is read once.
   struct Candidate {
     uint64_t version = 0;  // of the object that says so
@@ -51,7 +66,13 @@ class Scheduler final : public api::Relocation,
     std::string uid;
     const Profile* profile = nullptr;
     HeldShape shape;
-    Candidate clone() const { return {version, created, uid, profile, hold(*shape)}; }
+    Charge memory{nullptr, {0}};
+    bool is_retried = false;  // It has come from retries_.
+    Candidate clone() const {
+      return {version,   created,      uid,
+              profile,   hold(*shape), charge(*memory, memory.get_deleter().bytes),
+              is_retried};
+    }
   };
   // Order of the queue: higher priority first, then older.
   struct Waiting {
@@ -94,6 +115,7 @@ class Scheduler final : public api::Relocation,
     Mono tell_again;             // the same, by another Event
     uint32_t helped_by = 0;      // changes that are worth another try
     bool is_report_due = false;  // repeated_reports_ has deferred its condition or Event
+    bool is_unreported = false;  // Its first report was put off for Pods that are untried.
     uint64_t helps_seen = 0;     // when it was last tried
     Candidate what;
   };
@@ -122,11 +144,13 @@ class Scheduler final : public api::Relocation,
   void on_alarm(port::Timer& timer) override;
   void see_node(const api::Change& change);
   void see_devices(const api::Change& change);
-  void see_pod(const api::Object& pod);
+  void see_pod(const api::Object& object, const api::Object* before);
+  void consider(const PodName& name, const api::Object& object, json::Node pod, bool is_retried);
   bool is_own_binding(const api::Change& change) const;
   void see_placed(const PodName& name, const api::Object& object, json::Node pod);
   void settle(const PodName& name);
-  void forget(const PodName& name);
+  void forget(const api::Object& pod);
+  void count_pending();
   Candidate read(const api::Object& object, json::Node pod);
   void enqueue(const PodName& pod, Candidate what);
   void dequeue(const PodName& pod);
@@ -135,6 +159,16 @@ class Scheduler final : public api::Relocation,
   void retry_stuck();
   void nominate(const PodName& pod, Shape& shape, std::string_view node);
   void dismiss(const PodName& pod, std::string_view next = {});
+
+  // --- window.cc: what does not fit into memory
+  bool defer(const api::Object& object, const api::Object* before);
+  void drop_deferred(const api::Object& pod);
+  bool is_outranked() const;
+  void refill_window();
+  void plan_refill();
+  void park_stuck_pods();
+  bool has_room_to_count(std::string_view node) const;
+  void count_surplus_pods();
 
   // --- volumes_ready.cc: pods whose volumes are being bound
   void see_claim(const api::Object& claim);
@@ -204,9 +238,22 @@ class Scheduler final : public api::Relocation,
   std::map<std::string, api::EventRecorder, std::less<>> events_;  // by profile
   std::vector<Profile> profiles_{Profile{}};
   Board board_;
+  size_t window_bytes_ = 0;
+  size_t window_bytes_max_ = SIZE_MAX;
   Queue queue_;
   std::map<PodName, Queue::iterator> queued_;
   std::map<PodName, Stuck> stuck_;
+  // Outside the window. When a change may help a parked Pod, all become retries: that is a pass.
+  PodBacklog untried_;
+  PodBacklog parked_;
+  PodBacklog retries_;
+  uint32_t parked_wants_ = 0;
+  bool is_pass_due_ = false;
+  api::Pacer retry_pacer_{clock_, *this};
+  std::vector<PodName> retried_;  // of the pass, in this turn
+  PodName last_parked_;
+  std::set<std::string> overfull_nodes_;    // They have Pods that are not on the board.
+  std::set<std::string> nodes_to_recount_;  // They may have room for those now.
   std::map<PodName, Nominee> nominees_;
   std::vector<Successor> successors_;
   std::map<int64_t, size_t> nominated_;  // how many of each priority

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/pod/claims.h"
+#include "api/relations.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/search.h"
@@ -53,12 +54,14 @@ VolumeLimits::Volumes VolumeLimits::attached_to(const NodeOffer& node) const {
   for (const Placed* pod : board_.node(node.name)->pods)
     add_claims(*pod->shape, volumes);
   const api::State& state = *board_.state();
-  api::for_each(state, api::kVolumeAttachment, {}, [&](const api::ObjectRef& attachment) {
-    if (api::skim(attachment->text(), {"spec", "nodeName"}) != node.name) return;
-    const auto name = api::skim(attachment->text(), {"spec", "source", "persistentVolumeName"});
-    if (const auto volume = state.get(api::kPersistentVolume, {}, name))
-      volumes.insert(id_of(*volume));
-  });
+  api::for_each_related(
+      state, api::related(api::Relation::kAttachmentOnNode, {node.name}),
+      [&](const api::ObjectRef& attachment) {
+        if (api::skim(attachment->text(), {"spec", "nodeName"}) != node.name) return;
+        const auto name = api::skim(attachment->text(), {"spec", "source", "persistentVolumeName"});
+        if (const auto volume = state.get(api::kPersistentVolume, {}, name))
+          volumes.insert(id_of(*volume));
+      });
   return volumes;
 }
 

@@ -5,6 +5,7 @@
 
 #include "api/pod/claims.h"
 #include "api/quantity.h"
+#include "api/relations.h"
 #include "api/storage/csi.h"
 #include "base/bytes.h"
 #include "base/sort.h"
@@ -167,19 +168,19 @@ void PodVolumes::read_waiting(const api::State& state,
   waiting.object = object;
   waiting.selected = std::string(claim["metadata"]["annotations"][api::kSelectedNode].string());
   read_class(state, claim, waiting);
-  const json::Node wanted = claim["spec"]["selector"];
-  const auto selector = wanted ? api::LabelSelector::from_object(wanted) : api::LabelSelector();
-  api::for_each(state, api::kPersistentVolume, {}, [&](const api::ObjectRef& each) {
+  const auto consider = [&](const api::ObjectRef& each) {
     json::Tree tree;
     const json::Node volume = each->parse(tree);
-    const bool reserved = bool{volume["spec"]["claimRef"]} && api::is_reserved_for(volume, claim);
-    const bool is_free = !volume["spec"]["claimRef"] && !each->deleting() &&
-                         volume["status"]["phase"].string() == "Available" &&
-                         selector.matches(volume["metadata"]["labels"]);
-    if ((!reserved && !is_free) || !api::mismatch(volume, claim).empty()) return;
+    const bool reserved =
+        api::is_reserved_for(volume, claim) && api::mismatch(volume, claim).empty();
+    if (!reserved && !api::is_free_for(*each, volume, claim)) return;
     waiting.volumes.push_back(read_volume(each, volume));
     waiting.volumes.back().reserved = reserved;
-  });
+  };
+  api::for_each_related(
+      state, api::related(api::Relation::kVolumeOfClaim, {object->ns(), object->name()}), consider);
+  api::for_each_related(
+      state, api::related(api::Relation::kFreeVolume, {api::storage_class_of(claim)}), consider);
   sort(waiting.volumes, [](const Volume& a, const Volume& b) {
     if (a.reserved != b.reserved) return a.reserved;
     return api::compare_quantities(a.size, b.size) < 0;

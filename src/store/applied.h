@@ -16,6 +16,7 @@ struct Applied {
   raft::EntryId last;  // everything up to it is in
   LogPoint point;      // all entries after it lie behind this point of the log
   std::string roster;
+  std::string keys_witness = {};  // KeyDigest::witness(), if it is known; it has a row of its own
 
   std::string encode() const {
     std::string out;

@@ -62,7 +62,14 @@ class KeyDigests::RangeScan final : public KeySink {
   size_t next_ = 0;
 };
 
-Result<> KeyDigests::load(ReadSlices& slices) {
+std::string KeyDigest::witness(uint64_t applied) const {
+  std::string bytes;
+  for (const uint64_t number : {applied, count, sum})
+    put_u64(bytes, number);
+  return bytes;
+}
+
+Result<> KeyDigests::load(ReadSlices& slices, uint64_t applied) {
   struct Scan final : KeySink {
     Scan(KeyDigests* into, ReadSlices& reads) : digests(into), slices(reads) {}
     void on_key(std::string_view key, int64_t) override {
@@ -85,6 +92,7 @@ Result<> KeyDigests::load(ReadSlices& slices) {
   append({});
   Scan index(this, slices);
   TRY(reader_.scan_index({}, kAfterAllKeys, index));
+  if (TRY(reader_.keys_witness()) == index.all.witness(applied)) return {};
   Scan table(nullptr, slices);
   TRY(reader_.scan_table_keys(table));
   if (index.all == table.all) return {};

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A second witness of which keys exist. SQLite's index has no checksums, and a flipped bit in it
 // can hide a row from every lookup and list. The store therefore keeps in memory, for each range of
-// keys, their number and the sum of their hashes. These are compared with the table when the store
-// opens, and afterwards follow the log. A read may report an absence only if the index agrees with
-// them in the ranges that it touches.
+// keys, their number and the sum of their hashes. These are saved with each flush, compared with
+// the index when the store opens, and afterwards follow the log. A read may report an absence only
+// if the index agrees with them in the ranges that it touches.
 //
 // Ranges are split as they grow, and merged when their bounds take too much memory.
 #pragma once
@@ -30,6 +30,7 @@ struct KeyDigest {
     sum += other.sum;
     return *this;
   }
+  std::string witness(uint64_t applied) const;  // that these were the keys at that log index
   friend bool operator==(const KeyDigest&, const KeyDigest&) = default;
 };
 
@@ -43,8 +44,9 @@ class KeyDigests {
       : reader_(reader),
         memtable_(memtable) {}
 
-  // Reads every key twice, from the index and from the table. The memtable must be empty.
-  Result<> load(ReadSlices& slices);
+  // Reads every key from the index. Only if they are not those that the last flush has recorded, it
+  // reads the whole table too. The memtable must be empty.
+  Result<> load(ReadSlices& slices, uint64_t applied);
   void on_created(std::string_view key) { ranges_[index_of(key)].digest.add(key); }
   void on_deleted(std::string_view key);
 

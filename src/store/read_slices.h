@@ -30,6 +30,7 @@ class ReadSlices {
   // For each object that is read. Only the wall clock advances within a turn; if it is set
   // meanwhile, a slice ends early.
   void count_read() {
+    ++reads_;
     if (listener_ == nullptr) return;
     const Wall wall = clock_.wall();
     const bool is_new_turn = clock_.now() != turn_;
@@ -38,6 +39,7 @@ class ReadSlices {
     start_ = wall;
     if (!is_new_turn) listener_->on_slice_end();
   }
+  uint64_t reads() const { return reads_; }
 
  private:
   const port::Clock& clock_;
@@ -45,6 +47,7 @@ class ReadSlices {
   Duration length_;
   Mono turn_{-1};
   Wall start_;
+  uint64_t reads_ = 0;
 };
 
 }  // namespace coracle::store

@@ -80,6 +80,7 @@ Result<> ReplicatedStore::start(const Applied& applied) {
   if (raft_.sole_voter()) TRY(lead_alone());
   if (database_damage_) return *database_damage_;
   storage_.flusher().consider();
+  if (!is_indexed()) status_.schedule_turn();
   LOG(kInfo, "store: opened", kv("member", parts_.identity.member),
       kv("applied", raft_.applied().index), kv("replayed", found - applied.last.index));
   if (parts_.options.transport == nullptr) return {};
@@ -204,6 +205,8 @@ Store::Figures ReplicatedStore::figures() const {
   figures.log_bytes = parts_.log->bytes();
   figures.database_bytes = storage_.flusher().bytes_used();
   figures.database_capacity = storage_.flusher().capacity();
+  figures.memory_bytes = storage_.state().memory_bytes();
+  figures.index_bytes = storage_.state().index_bytes();
   figures.damaged_rows = storage_.state().damaged_rows();
   figures.unreadable_key = storage_.state().unreadable_key();
   figures.rebuilt = parts_.was_rebuilt;
@@ -260,7 +263,8 @@ void ReplicatedStore::on_turn_end() {
   report_.tell_standing();
   ticker_.arm_tick();
   applier_.end_turn();
-  if (applier_.is_paused() || proposer_.has_refusals() || desk_.has_answers() ||
+  storage_.state().continue_indexing();
+  if (!is_indexed() || applier_.is_paused() || proposer_.has_refusals() || desk_.has_answers() ||
       storage_.state().has_fresh())
     status_.schedule_turn();
 }
@@ -386,6 +390,10 @@ void ReplicatedStore::on_flushed() {
 
 Applied ReplicatedStore::applied_now() {
   return {raft_.applied(), parts_.log->point_for(raft_.applied().index), raft_.roster().encode()};
+}
+
+std::string ReplicatedStore::keys_witness() {
+  return storage_.state().key_digest().witness(raft_.applied().index);
 }
 
 }  // namespace coracle::store

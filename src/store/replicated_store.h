@@ -106,9 +106,13 @@ class ReplicatedStore final : public Store,
                   api::Visitor& visitor) const override {
     storage_.state().list_after(kind, after, visitor);
   }
-  void list_owned_by(std::string_view uid, api::Visitor& visitor) const override {
-    storage_.state().list_owned_by(uid, visitor);
+  void list_related_keys(api::Related group,
+                         const api::Key* after,
+                         api::KeyVisitor& visitor) const override {
+    storage_.state().list_related_keys(group, after, visitor);
   }
+  bool is_indexed() const override { return storage_.state().is_indexed(); }
+  uint64_t objects_read() const override { return storage_.state().objects_read(); }
   uint64_t version() const override { return storage_.state().applied(); }
 
  private:
@@ -139,6 +143,7 @@ class ReplicatedStore final : public Store,
   void on_state_failed(Error error) override;
   void on_database_damaged(const Error& finding) override;
   Applied applied_now() override;
+  std::string keys_witness() override;
 
   StoreParts parts_;
   StoreStatus status_;

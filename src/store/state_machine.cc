@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "api/bare_object.h"
+#include "api/relations.h"
 #include "base/bytes.h"
+#include "base/limits.h"
 #include "base/log.h"
 #include "base/search.h"
 #include "base/tooth.h"
@@ -39,14 +41,17 @@ Result<> StateMachine::start(uint64_t version) {
   delivered_ = applied_;
   applied_ = version;
   if (!bites(Tooth::kSnapshotKeepsMemory)) memtable_ = Memtable();
-  owners_ = Owners();
+  relations_ = {};
+  indexed_until_ = "";
+  unindexed_.clear();
   recent_.clear();
   looked_up_.clear();
   fresh_.clear();
   unreadable_.clear();
   ring_.start(version);
-  TRY(digests_.load(slices_));
-  return index_owners();
+  TRY(digests_.load(slices_, version));
+  continue_indexing();
+  return {};
 }
 
 Result<uint64_t> StateMachine::look_up(const std::string& key) {
@@ -138,7 +143,7 @@ void StateMachine::commit(const Mutation& mutation,
   const std::string key(mutation.key);
   recent_.forget(key);
   unreadable_.erase(key);
-  std::erase(unindexed_dependents_, key);
+  unindexed_.erase(key);
   MemoryRow row;
   row.mod_rev = change.version;
   if (before) row.stored.create_rev = before->create_rev;
@@ -146,12 +151,12 @@ void StateMachine::commit(const Mutation& mutation,
     row.stored.object = change.after;
     row.stored.create_rev = before ? before->create_rev : change.version;
     row.stored.revisions = before ? before->revisions + 1 : 1;
-    row.has_owners = may_have_owners(change.after->text());
+    row.has_owners = change.after->has_owners();
     row.lazy = may_wait(change.after->kind(), change.before, change.after->text());
     if (is_sealed(mutation.text) || is_packed(mutation.text)) row.stored_text = mutation.text;
   }
-  if (before) owners_.remove(*before->object, key);
-  if (row.has_owners) owners_.add(*row.stored.object, key);
+  relations_.update(before ? &*before->object : nullptr,
+                    row.stored.object ? &*row.stored.object : nullptr);
   const size_t bytes_before = before ? before->object->text().size() : 0;
   const size_t bytes_after = row.stored.object ? row.stored.object->text().size() : 0;
   memtable_.put(key, std::move(row));
@@ -188,36 +193,40 @@ void StateMachine::unsubscribe(api::Feed& feed) {
   }
 }
 
-Result<> StateMachine::index_owners() {
-  struct Index : RowSink {
-    Index(Owners& owners_in, const Vault& vault_in, ReadSlices& slices_in)
-        : owners(owners_in),
-          vault(vault_in),
-          slices(slices_in) {}
-    bool on_row(const RowFields& row) override {
-      slices.count_read();
-      const api::StoredName name = api::parse_storage_key(row.key);
-      std::string text(row.value);
-      if (!row.intact || name.kind == nullptr || !vault.open(row.key, text)) {
-        LOG(kError, "store: damaged row", kv("key", row.key));
-        if (damaged.size() < kDamagedMax) damaged.emplace_back(row.key);
-        return true;
-      }
-      auto object = api::make_object(*name.kind, std::move(text), row.mod_rev);
-      if (object) owners.add(**object, std::string(row.key));
-      return true;
+// Changes go into the index meanwhile, whether this has come to their keys or not.
+void StateMachine::continue_indexing() const {
+  const View as_stored(memtable_, reader_, nullptr, view_.guard());
+  for (size_t bytes = 0; indexed_until_ && bytes < limits::kSliceBytes;) {
+    Result<Chunk> chunk = as_stored.chunk(*indexed_until_, "\xff", View::Packed::kKeep);
+    if (!chunk) {
+      LOG(kError, "store: cannot read rows", kv("error", chunk.error().message));
+      unindexed_[""] = true;
+      indexed_until_.reset();
+      return;
     }
-    Owners& owners;
-    const Vault& vault;
-    ReadSlices& slices;
-    std::vector<std::string> damaged;
-  };
-  Index index(owners_, vault_, slices_);
-  TRY(reader_.scan_owned(index));
-  for (const std::string& key : index.damaged)
-    note_damaged(key);
-  unindexed_dependents_ = std::move(index.damaged);
-  return {};
+    indexed_until_ = chunk->last ? std::nullopt : std::optional(chunk->reached);
+    for (ViewRow& row : chunk->rows) {
+      bytes += row.key.size() + row.text.size();
+      index_row(row);
+    }
+  }
+}
+
+void StateMachine::index_row(ViewRow& row) const {
+  slices_.count_read();
+  if (row.object) return relations_.update(nullptr, &*row.object);
+  const api::Kind* kind = api::parse_storage_key(row.key).kind;
+  if ((row.flags & kHasOwners) == 0 &&
+      (kind == nullptr || !api::has_relations_beside_owners(*kind)))
+    return;
+  const bool is_readable = row.intact && kind != nullptr && vault_.open(row.key, row.text);
+  const Result<api::ObjectRef> object =
+      is_readable ? api::make_object(*kind, std::move(row.text), row.version)
+                  : fail(Code::kCorrupt, {});
+  if (object) return relations_.update(nullptr, &**object);
+  note_damaged(row.key);
+  const bool is_many = unindexed_.size() >= kDamagedMax;
+  unindexed_[is_many ? "" : row.key] = is_many || (row.flags & kHasOwners) != 0;
 }
 
 void StateMachine::scrub(size_t chunks) {
@@ -225,8 +234,9 @@ void StateMachine::scrub(size_t chunks) {
   reader_.release_memory();
   do {
     const Result<Chunk> chunk = as_stored.chunk(scrubbed_, "\xff", View::Packed::kKeep);
-    if (!chunk) {
-      LOG(kError, "store: cannot read rows", kv("error", chunk.error().message));
+    if (const Result<> checked = chunk ? as_stored.check_table_keys(*chunk) : chunk.error();
+        !checked) {
+      LOG(kError, "store: cannot read rows", kv("error", checked.error().message));
       scrubbed_.clear();
       break;
     }
@@ -353,18 +363,20 @@ bool StateMachine::visit_range(const api::Kind& kind,
   return whole;
 }
 
-void StateMachine::list_owned_by(std::string_view uid, api::Visitor& visitor) const {
-  if (!unindexed_dependents_.empty()) visitor.on_unreadable({});
-  for (const std::string& key : owners_.keys_of(uid)) {
-    slices_.count_read();
-    const Result<std::optional<Stored>> stored = view_.find(key);
-    if (!stored && stored.error().code == Code::kCorrupt) note_damaged(key);
-    if (!stored) visitor.on_unreadable(key);
-    if (!stored || !*stored) continue;
-    // One of its owners has this hash: where the text knows the uid, too, it need not be parsed.
-    const bool owned = contains((*stored)->object->text(), uid);
-    if (owned && !visitor.visit((*stored)->object)) return;
+void StateMachine::list_related_keys(api::Related group,
+                                     const api::Key* after,
+                                     api::KeyVisitor& visitor) const {
+  while (!is_indexed())
+    continue_indexing();
+  const api::Relation relation = api::relation_of(group);
+  for (const auto& [key, has_owners] : unindexed_) {
+    const bool may_belong =
+        relation == api::Relation::kOwner
+            ? has_owners
+            : key.empty() || api::parse_storage_key(key).kind == api::sole_kind_of(relation);
+    if (may_belong) visitor.on_unreadable(key);
   }
+  relations_.list(group, after, visitor);
 }
 
 namespace {

@@ -16,9 +16,9 @@
 #include "store/disk/rows.h"
 #include "store/entry.h"
 #include "store/memtable.h"
-#include "store/owners.h"
 #include "store/read_slices.h"
 #include "store/recent.h"
+#include "store/relation_index.h"
 #include "store/replication/differences.h"
 #include "store/ring.h"
 #include "store/store.h"
@@ -33,6 +33,12 @@ class StateMachine final : DamageListener {
 
   // What the database holds is the state after `version`; watchers cannot go further back.
   Result<> start(uint64_t version);
+  // Reads a bounded part of what the index of relations lacks after a start.
+  void continue_indexing() const;
+  bool is_indexed() const { return !indexed_until_; }
+  size_t memory_bytes() const { return ring_.bytes() + memtable_.young().bytes + digests_.bytes(); }
+  size_t index_bytes() const { return relations_.bytes(); }
+  uint64_t objects_read() const { return slices_.reads(); }
   // `object` is what the proposer already made of the text, if it has the right version.
   Result<api::Change> apply(const Mutation& mutation, uint64_t index, api::ObjectRef object);
   // The state was replaced: the feeds are notified of what is different now, as if it had just
@@ -74,7 +80,7 @@ class StateMachine final : DamageListener {
                               std::string_view name) const;
   void list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const;
   void list_after(const api::Kind& kind, const std::string& after, api::Visitor& visitor) const;
-  void list_owned_by(std::string_view uid, api::Visitor& visitor) const;
+  void list_related_keys(api::Related group, const api::Key* after, api::KeyVisitor& visitor) const;
   Result<std::unique_ptr<Rows>> rows(const std::string& prefix,
                                      const std::string& after,
                                      uint64_t at) const;
@@ -103,7 +109,7 @@ class StateMachine final : DamageListener {
   void commit(const Mutation& mutation,
               const api::Change& change,
               const std::optional<Stored>& before);
-  Result<> index_owners();
+  void index_row(ViewRow& row) const;
   void notify_feeds(const api::Change& change);
   Result<> tell(const ViewRow* was, const ViewRow* is);
 
@@ -115,7 +121,8 @@ class StateMachine final : DamageListener {
   KeyDigests digests_{reader_, memtable_};
   View view_;
   Ring ring_;
-  Owners owners_;
+  mutable RelationIndex relations_;
+  mutable std::optional<std::string> indexed_until_;  // a key; unset: it has all
   mutable Recent recent_;
   mutable ReadSlices slices_{clock_};
   uint64_t applied_ = 0;
@@ -128,8 +135,10 @@ class StateMachine final : DamageListener {
   mutable uint64_t damaged_rows_ = 0;
   mutable std::vector<std::string> damaged_;
   mutable std::set<std::string, std::less<>> unreadable_;  // not all, if they are many
-  std::vector<std::string> unindexed_dependents_;  // damaged rows whose owners are not known
-  std::string scrubbed_;                           // up to this key
+  // Damaged rows whose relations are not known, and whether they have owners. An empty key stands
+  // for any.
+  mutable std::map<std::string, bool> unindexed_;
+  std::string scrubbed_;  // up to this key
 };
 
 }  // namespace coracle::store

@@ -227,6 +227,8 @@ class Store : public api::State {
     bool rebuilt = false;      // the database was rebuilt from its rows when the store opened
     bool damaged_log = false;  // an entry could not be read back
     bool read_only = false;    // disk full or failed
+    size_t memory_bytes = 0;   // of the history and the memtable
+    size_t index_bytes = 0;
     bool nearly_full() const { return database_bytes >= database_capacity / 5 * 4; }
   };
   virtual Figures figures() const = 0;

@@ -81,6 +81,14 @@ Result<> View::check_index_entry(std::string_view key) const {
   return database_damaged(join({"its index and its table disagree about ", key}));
 }
 
+Result<> View::check_table_keys(const Chunk& chunk) const {
+  for (const ViewRow& row : chunk.rows) {
+    if (Result<> checked = check_index_entry(row.key); !checked)
+      return reported(std::move(checked).error());
+  }
+  return {};
+}
+
 Result<std::optional<Stored>> View::find(std::string_view key) const {
   Result<std::optional<Stored>> found = find_row(key);
   if (!found) return reported(std::move(found).error());

@@ -74,6 +74,11 @@ class View {
                       std::vector<ViewRow> spare = {}) const;
   Result<uint64_t> count(const std::string& after, const std::string& end) const;
 
+  Guard guard() const { return guard_; }
+
+  // Reads take a key from the index, so they do not notice if its copy in the table is damaged.
+  Result<> check_table_keys(const Chunk& chunk) const;
+
  private:
   Result<std::optional<Stored>> find_row(std::string_view key) const;
   Result<Chunk> read_chunk(const std::string& after,

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "api/quantity.h"
+#include "api/relations.h"
 #include "api/selector.h"
 #include "base/bytes.h"
 
@@ -114,32 +115,50 @@ std::string_view mismatch(json::Node volume, json::Node claim) {
   return {};
 }
 
-ObjectRef find_volume(const State& state, json::Node claim, const VolumeTest* test) {
+ObjectRef find_reserved_volume(const State& state, json::Node claim) {
+  ObjectRef found;
+  const json::Node metadata = claim["metadata"];
+  for_each_related(state,
+                   related(Relation::kVolumeOfClaim,
+                           {metadata["namespace"].string(), metadata["name"].string()}),
+                   [&](const ObjectRef& object) {
+                     json::Tree tree;
+                     const json::Node volume = object->parse(tree);
+                     if (mismatch(volume, claim).empty() && is_reserved_for(volume, claim))
+                       found = object;
+                     return !found;
+                   });
+  return found;
+}
+
+bool is_free_for(const Object& object, json::Node volume, json::Node claim) {
+  const json::Node selector = claim["spec"]["selector"];
+  return !volume["spec"]["claimRef"] && !object.deleting() &&
+         volume["status"]["phase"].string() == "Available" && mismatch(volume, claim).empty() &&
+         (!selector || LabelSelector::from_object(selector).matches(volume["metadata"]["labels"]));
+}
+
+// None is better than one of just the size that the claim asks for. Of very many it takes the
+// smallest among the first.
+ObjectRef find_free_volume(const State& state, json::Node claim) {
   ObjectRef best;
   std::string best_size;
-  bool reserved = false;
-  const json::Node wanted = claim["spec"]["selector"];
-  const LabelSelector selector = wanted ? LabelSelector::from_object(wanted) : LabelSelector();
-  for_each(state, kPersistentVolume, {}, [&](const ObjectRef& object) {
-    if (reserved) return;
-    json::Tree tree;
-    const json::Node volume = object->parse(tree);
-    if (!mismatch(volume, claim).empty()) return;
-    if (volume["spec"]["claimRef"]) {
-      if (!is_reserved_for(volume, claim)) return;
-      reserved = test == nullptr || test->passes(volume);
-      if (reserved) best = object;
-      return;
-    }
-    if (object->deleting() || volume["status"]["phase"].string() != "Available" ||
-        !selector.matches(volume["metadata"]["labels"]) ||
-        (test != nullptr && !test->passes(volume)))
-      return;
-    const std::string_view size = storage_of(volume["spec"]["capacity"]);
-    if (best && compare_quantities(size, best_size) >= 0) return;
-    best = object;
-    best_size = size;
-  });
+  constexpr size_t kComparedVolumesMax = 256;
+  size_t fitting = 0;
+  for_each_related(state, related(Relation::kFreeVolume, {storage_class_of(claim)}),
+                   [&](const ObjectRef& object) {
+                     json::Tree tree;
+                     const json::Node volume = object->parse(tree);
+                     if (!is_free_for(*object, volume, claim)) return true;
+                     const std::string_view size = storage_of(volume["spec"]["capacity"]);
+                     if (!best || compare_quantities(size, best_size) < 0) {
+                       best = object;
+                       best_size = size;
+                     }
+                     return ++fitting < kComparedVolumesMax &&
+                            compare_quantities(
+                                best_size, storage_of(claim["spec"]["resources"]["requests"])) > 0;
+                   });
   return best;
 }
 

@@ -46,15 +46,11 @@ bool waits_for_consumer(const State& state, json::Node claim);
 bool is_reserved_for(json::Node volume, json::Node claim);
 // Why the volume cannot serve the claim; empty: it can. Who has it and where it lies is not asked.
 std::string_view mismatch(json::Node volume, json::Node claim);
-// The smallest volume that serves the claim and is free or reserved for it; null: none. `reaches`
-// (may be null) says whether the volume can be used where it is wanted.
-class VolumeTest {
- public:
-  virtual bool passes(json::Node volume) const = 0;
-
- protected:
-  ~VolumeTest() = default;
-};
-ObjectRef find_volume(const State& state, json::Node claim, const VolumeTest* test);
+bool is_free_for(const Object& object,
+                 json::Node volume,
+                 json::Node claim);  // `volume` is `object`, parsed
+ObjectRef find_reserved_volume(const State& state, json::Node claim);  // null: there is none
+ObjectRef find_free_volume(const State& state,
+                           json::Node claim);  // the smallest that serves it, or null
 
 }  // namespace coracle::api

@@ -5,20 +5,22 @@
 
 #include "api/network/agent_link.h"
 #include "api/quantity.h"
+#include "api/relations.h"
 #include "api/skim.h"
 
 namespace coracle::api {
 
 ReplicaCapacity::ReplicaCapacity(const State& state) {
-  for_each(state, kPersistentVolume, {}, [this](const ObjectRef& volume) {
-    const std::optional<ReplicationRecord> record = replication_of(*volume);
-    if (!record) return;
-    indexes_.insert(record->index);
-    for (const Replica& replica : record->replicas) {
-      int64_t& sum = replica_bytes_[replica.node];
-      sum = capped_sum(sum, record->file_system_bytes);
-    }
-  });
+  for_each_related(state, related(Relation::kVolumeOfDriver, {kReplicatedDriver}),
+                   [this](const ObjectRef& volume) {
+                     const std::optional<ReplicationRecord> record = replication_of(*volume);
+                     if (!record) return;
+                     indexes_.insert(record->index);
+                     for (const Replica& replica : record->replicas) {
+                       int64_t& sum = replica_bytes_[replica.node];
+                       sum = capped_sum(sum, record->file_system_bytes);
+                     }
+                   });
 }
 
 std::optional<int64_t> ReplicaCapacity::free_index() const {

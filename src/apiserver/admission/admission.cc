@@ -220,7 +220,17 @@ Result<> admit_image_policy(Parts&, Request& request) {
   return errors.to_error("ConfigMap", name);
 }
 
+// Nodes must be able to return, and the shortage to be reported.
+Result<> refuse_while_memory_is_short(Parts& parts, Request& request) {
+  if (parts.create_refusal.empty() || request.subresource != api::Subresource::kNone) return {};
+  const api::Kind& kind = api::stored_kind(*request.kind);
+  const bool is_stored = kind.is_custom || std::ranges::count(api::all_kinds(), &kind) > 0;
+  if (!is_stored || &kind == &api::kEvent || !request.user.node().empty()) return {};
+  return forbidden(request, parts.create_refusal);
+}
+
 constexpr AdmissionRule kWholeRules[] = {
+    {"MemoryShortage", nullptr, true, false, refuse_while_memory_is_short},
     {"PodSecurity", &api::kNamespace, true, true, admit_security_labels},
     {"PodSecurity", nullptr, true, true, admit_pod_security},
     {"PodResizeValidator", &api::kPod, false, true, admit_resize},

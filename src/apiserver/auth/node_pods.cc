@@ -3,81 +3,51 @@
 
 #include "api/skim.h"
 #include "apiserver/auth/pod_references.h"
+#include "base/sort.h"
 
 namespace coracle::apiserver {
 
 NodePods::~NodePods() {
-  if (started_) store_.unsubscribe(*this);
+  if (is_subscribed_) store_.unsubscribe(*this);
 }
 
-void NodePods::start() {
-  if (started_) return;
-  started_ = true;
-  store_.subscribe(*this);
-  const uint64_t damaged = store_.figures().damaged_rows;
-  api::for_each(store_, api::kPod, {},
-                [this](const api::ObjectRef& pod) { add(api::node_of(*pod), *pod); });
-  is_complete_ = store_.figures().damaged_rows == damaged;
-}
-
-void NodePods::add(std::string_view node, const api::Object& pod) {
-  if (!node.empty()) names_.try_emplace(std::string(node)).first->second.add(pod);
-}
-
-// A Pod gets its node once and keeps it.
 void NodePods::on_change(const api::Change& change) {
   const api::Object& pod = *change.after;
-  if (&pod.kind() != &api::kPod) return;
-  if (cached_ && cached_->pod.name == pod.name() && cached_->pod.ns == pod.ns()) cached_.reset();
-  const std::string_view node = api::node_of(pod);
-  if (change.type != api::ChangeType::kDeleted) return add(node, pod);
-  const auto found = names_.find(node);
-  if (found == names_.end()) return;
-  found->second.remove(pod);
-  if (found->second.empty()) names_.erase(found);
+  if (cached_ && &pod.kind() == &api::kPod && cached_->pod.name == pod.name() &&
+      cached_->pod.ns == pod.ns())
+    cached_.reset();
 }
 
 void NodePods::visit(std::string_view node, std::string_view ns, api::Visitor& visitor) {
-  start();
-  const auto found = names_.find(node);
-  if (found == names_.end()) return;
-  const std::vector<api::PodNames::Name> names = found->second.list();
-  for (auto each = names.rbegin(); each != names.rend(); ++each) {
-    if (!ns.empty() && each->ns != ns) continue;
-    const api::ObjectRef pod = store_.get(api::kPod, each->ns, each->name);
-    if (pod && !visitor.visit(pod)) return;
-  }
+  const api::Key first{&api::kPod, std::string(ns), {}};
+  api::for_each_related_key(store_, api::related(api::Relation::kPodOnNode, {node}),
+                            ns.empty() ? nullptr : &first, [&](const api::Key& key) {
+                              if (!ns.empty() && key.ns != ns) return false;
+                              const api::ObjectRef pod = store_.get(api::kPod, key.ns, key.name);
+                              return !pod || api::node_of(*pod) != node || visitor.visit(pod);
+                            });
 }
 
 std::optional<std::vector<api::ObjectRef>> NodePods::read(std::string_view node) {
   constexpr size_t kHeldBytesMax = 512 * 1024;
-  start();
-  Result<store::Position> position =
-      store_.position_after(store_.delivered_version(), api::storage_prefix(api::kPod));
-  if (!is_complete_ || !position) return std::nullopt;
-  const auto found = names_.find(node);
-  api::PodNames names = found == names_.end() ? api::PodNames() : found->second;
-  for (api::Change change; store_.read(*position, change) == store::RingRead::kChange;) {
-    if (&change.after->kind() == &api::kPod && api::node_of(*change.after) == node)
-      names.add(*change.after);
-  }
-
   std::vector<api::ObjectRef> pods;
   size_t bytes = 0;
-  for (const api::PodNames::Name& each : names.list()) {
-    Result<api::ObjectRef> pod = store_.find(api::kPod, each.ns, each.name);
-    if (!pod || (*pod && (bytes += (*pod)->bytes()) > kHeldBytesMax)) return std::nullopt;
-    if (*pod) pods.push_back(std::move(*pod));
-  }
+  const bool is_complete = api::for_each_related(
+      store_, api::related(api::Relation::kPodOnNode, {node}), [&](const api::ObjectRef& pod) {
+        pods.push_back(pod);
+        return (bytes += pod->bytes()) <= kHeldBytesMax;
+      });
+  if (!is_complete || bytes > kHeldBytesMax) return std::nullopt;
+  sort(pods, [](const api::ObjectRef& a, const api::ObjectRef& b) { return a->key() < b->key(); });
   return pods;
 }
 
 void NodePods::cache_references(std::string_view node, json::Node pod) {
-  ASSERT(started_);  // or no change would invalidate the cache
   constexpr size_t kFew = 16;
   const std::vector<std::string_view> secrets = secrets_of(pod);
   const std::vector<std::string_view> config_maps = config_maps_of(pod);
   if (secrets.size() + config_maps.size() <= kFew) return;
+  if (!std::exchange(is_subscribed_, true)) store_.subscribe(*this);
   const std::string ns(pod["metadata"]["namespace"].string());
   cached_ = {
       std::string(node), {&api::kPod, ns, std::string(pod["metadata"]["name"].string())}, {}};

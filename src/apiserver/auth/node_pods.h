@@ -3,13 +3,12 @@
 // and a cluster has too many to look through all for each Secret that one asks for.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 
-#include "api/pod/pod_names.h"
+#include "api/relations.h"
 #include "store/store.h"
 
 namespace coracle::apiserver {
@@ -21,10 +20,7 @@ class NodePods final : api::Feed {
   NodePods(const NodePods&) = delete;
   NodePods& operator=(const NodePods&) = delete;
 
-  void start();  // Reads all Pods, once.
-
-  // Those of a node in a namespace (empty: in all), the newest first, until the visitor has seen
-  // enough. It calls start().
+  // Those of a node in a namespace (empty: in all), until the visitor has seen enough.
   void visit(std::string_view node, std::string_view ns, api::Visitor& visitor);
 
   // All Pods of a node at the store's version, in key order. Nothing if they are too large to hold,
@@ -44,12 +40,9 @@ class NodePods final : api::Feed {
   };
 
   void on_change(const api::Change& change) override;
-  void add(std::string_view node, const api::Object& pod);
 
   store::Store& store_;
-  bool started_ = false;
-  bool is_complete_ = false;                                 // No row was unreadable at the start.
-  std::map<std::string, api::PodNames, std::less<>> names_;  // by node
+  bool is_subscribed_ = false;
   std::optional<References> cached_;
 };
 

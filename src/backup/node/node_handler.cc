@@ -58,7 +58,9 @@ Result<> NodeHandler::route(const http::Request& request, http::Response& respon
   const std::string_view action = parts.back();
   if (parts.size() != 4 || request.method != (action == kBackupRequest ? "POST" : "GET"))
     return fail(Code::kNotFound, "path not found");
-  TRY(response.vouch(budget::reserved_owner(request.peer.common_name)));
+  // A share of their own, because they last long, and the servers ask for metrics under that name
+  // too.
+  TRY(response.vouch(budget::reserved_owner(request.peer.common_name + "/backups")));
   const std::string volume(parts[2]);
   if (action == kExportErrorRequest) {
     response.answer(200, "text/plain", export_error_.first == volume ? export_error_.second : "");

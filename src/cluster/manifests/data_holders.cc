@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "api/crd/custom_kinds.h"
+#include "api/relations.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 
@@ -76,7 +77,8 @@ class ProtectedSearch final : public api::Visitor {
     for (std::set<std::string> seen; !owners_.empty() && seen.size() <= kDependentsMax;) {
       const std::string uid = std::move(owners_.back());
       owners_.pop_back();
-      if (found_.empty() && seen.insert(uid).second) store.list_owned_by(uid, *this);
+      if (found_.empty() && seen.insert(uid).second)
+        api::list_related(store, api::related(api::Relation::kOwner, {uid}), *this);
     }
     if (!found_.empty())
       return join(
@@ -108,7 +110,8 @@ class DependentSearch final : public api::Visitor {
     while (!owners_.empty() && !has_found_) {
       const std::string uid = std::move(owners_.back());
       owners_.pop_back();
-      if (seen_.insert(uid).second) store.list_owned_by(uid, *this);
+      if (seen_.insert(uid).second)
+        api::list_related(store, api::related(api::Relation::kOwner, {uid}), *this);
     }
     return has_found_;
   }

@@ -170,7 +170,10 @@ std::vector<Parsed> slices_of(const Now& now,
                      if (has_controller(*object)) consider(object);
                    });
   }
-  now.census.for_each_orphan(now.state, api::kEndpointSlice, service.ns, consider);
+  json::Tree tree;
+  tree.make_object().set(kServiceName, service.name);
+  for_each_orphan(now.state, api::kEndpointSlice, service.ns,
+                  api::LabelSelector::from_map(tree.root()), consider);
   return slices;
 }
 

@@ -125,7 +125,7 @@ std::string update_revision(json::Node spec) {
 std::vector<api::ObjectRef> pods_to_drain(const Now& now, const FleetNode& node) {
   std::vector<api::ObjectRef> pods;
   if (node.report.state != api::UpdateState::kInstalled) return pods;
-  now.census.for_each_pod_on(now.state, node.name, [&](const Parsed& pod) {
+  for_each_pod_on(now.state, node.name, nullptr, [&](const Parsed& pod) {
     const std::string_view owner = controller_of(pod.node)["kind"].string();
     if (owner.empty() || owner == "DaemonSet" || owner == "Node" || api::has_ended(pod.node))
       return;
@@ -152,8 +152,9 @@ Fleet read_fleet(const Now& now) {
   api::for_each(now.state, api::kNode, {}, [&](const api::ObjectRef& node) {
     read_fleet_node(now, *node, selectors, fleet.nodes.emplace_back());
   });
-  api::for_each(now.state, api::kPersistentVolume, {},
-                [&](const api::ObjectRef& volume) { read_fleet_replicas(now, *volume, fleet); });
+  api::for_each_related(
+      now.state, api::related(api::Relation::kVolumeOfDriver, {api::kReplicatedDriver}),
+      [&](const api::ObjectRef& volume) { read_fleet_replicas(now, *volume, fleet); });
   return fleet;
 }
 

@@ -43,15 +43,17 @@ class Attachments {
     if (volume_ ? id_.driver.empty() : !now_.state.lacks(api::kPersistentVolume, {}, name_)) return;
     if (api::needs_attachment(now_.state, id_.driver)) users_ = volume_users(now_.state, *volume_);
     std::map<std::string, std::string> attachments;  // by node
-    api::for_each(now_.state, api::kVolumeAttachment, {}, [&](const api::ObjectRef& attachment) {
-      const std::string_view spec = api::skim_value(attachment->text(), {"spec"});
-      if (api::skim(spec, {"source", "persistentVolumeName"}) != name_) return;
-      const std::string_view node = api::skim(spec, {"nodeName"});
-      const std::string own = id_.attachment_name(node);
-      const std::string_view name = attachment->name();
-      if (volume_ ? name == own : name.size() == own.size() && name.starts_with("csi-"))
-        attachments.emplace(node, name);
-    });
+    api::for_each_related(
+        now_.state, api::related(api::Relation::kAttachmentOfVolume, {name_}),
+        [&](const api::ObjectRef& attachment) {
+          const std::string_view spec = api::skim_value(attachment->text(), {"spec"});
+          if (api::skim(spec, {"source", "persistentVolumeName"}) != name_) return;
+          const std::string_view node = api::skim(spec, {"nodeName"});
+          const std::string own = id_.attachment_name(node);
+          const std::string_view name = attachment->name();
+          if (volume_ ? name == own : name.size() == own.size() && name.starts_with("csi-"))
+            attachments.emplace(node, name);
+        });
     is_attached_ = !attachments.empty();
     for (const VolumeUser& user : users_)
       attachments.emplace(user.node, id_.attachment_name(user.node));
@@ -175,14 +177,12 @@ void wake_source(const api::Object& attachment, Keys& keys) {
   if (!volume.empty()) keys.insert({&api::kPersistentVolume, {}, std::string(volume)});
 }
 
-void all_attachable_volumes(const api::State& state, Keys& keys) {
-  all_csi_volumes(state, keys);
-  api::for_each(state, api::kVolumeAttachment, {},
-                [&keys](const api::ObjectRef& attachment) { wake_source(*attachment, keys); });
+void wake_if_csi_volume(const News& change, const api::State& state, Keys& keys) {
+  if (contains(change.after->after_metadata(), "\"csi\"")) wake_itself(change, state, keys);
 }
 
-void wake_csi_volumes(const News&, const api::State& state, Keys& keys) {
-  all_attachable_volumes(state, keys);
+void wake_volumes_of_csi_driver(const News& change, const api::State& state, Keys& keys) {
+  wake_volumes_of_driver(state, change.after->name(), keys);
 }
 
 void wake_attached_volume(const News& change, const api::State&, Keys& keys) {
@@ -193,22 +193,32 @@ void wake_attached_volume(const News& change, const api::State&, Keys& keys) {
 }
 
 void wake_volumes_of_node(const News& change, const api::State& state, Keys& keys) {
-  if (change.type != api::ChangeType::kModified) return wake_csi_volumes(change, state, keys);
-  if (!contains(change.before->text(), "\"volumesInUse\"")) return;
-  api::for_each(state, api::kVolumeAttachment, {}, [&](const api::ObjectRef& attachment) {
-    if (api::skim(attachment->text(), {"spec", "nodeName"}) == change.after->name())
-      wake_source(*attachment, keys);
-  });
+  const std::string_view node = change.after->name();
+  if (change.type == api::ChangeType::kModified &&
+      !contains(change.before->text(), "\"volumesInUse\""))
+    return;
+  api::for_each_related(
+      state, api::related(api::Relation::kAttachmentOnNode, {node}),
+      [&keys](const api::ObjectRef& attachment) { wake_source(*attachment, keys); });
+  // Pods may have been bound to it before it came.
+  if (change.type != api::ChangeType::kAdded || change.is_found) return;
+  api::for_each_related(
+      state, api::related(api::Relation::kPodOnNode, {node}), [&](const api::ObjectRef& pod) {
+        wake_volumes_of_pod({{api::ChangeType::kAdded, pod->version(), {}, pod}, change.census},
+                            state, keys);
+      });
 }
 
-constexpr Watch kAttachmentWatches[] = {
-    {&api::kPersistentVolume, wake_itself}, {&api::kPersistentVolumeClaim, wake_volume_of_claim},
-    {&api::kPod, wake_volumes_of_pod},      {&api::kVolumeAttachment, wake_attached_volume},
-    {&api::kCSIDriver, wake_csi_volumes},   {&api::kNode, wake_volumes_of_node}};
+constexpr Watch kAttachmentWatches[] = {{&api::kPersistentVolume, wake_if_csi_volume},
+                                        {&api::kPersistentVolumeClaim, wake_volume_of_claim},
+                                        {&api::kPod, wake_volumes_of_pod},
+                                        {&api::kVolumeAttachment, wake_attached_volume},
+                                        {&api::kCSIDriver, wake_volumes_of_csi_driver},
+                                        {&api::kNode, wake_volumes_of_node}};
 
 }  // namespace
 
 const Controller kAttachDetachController{"attachdetach-controller", kAttachmentWatches,
-                                         plan_attachments, all_attachable_volumes};
+                                         plan_attachments};
 
 }  // namespace coracle::controllers

@@ -9,6 +9,7 @@
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/search.h"
+#include "controllers/census.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
 #include "controllers/pods.h"
@@ -37,13 +38,8 @@ std::string chosen_node(const Now& now, json::Node claim, json::Node made_by) {
   const std::string_view selected = claim["metadata"]["annotations"][api::kSelectedNode].string();
   if (!selected.empty()) return std::string(selected);
   if (made_by["volumeBindingMode"].string() == "WaitForFirstConsumer") return {};
-  std::string only;
-  size_t nodes = 0;
-  api::for_each(now.state, api::kNode, {}, [&](const api::ObjectRef& node) {
-    only = node->name();
-    ++nodes;
-  });
-  return nodes == 1 ? only : std::string();
+  const Census::Nodes& nodes = now.census.nodes();
+  return nodes.size() == 1 ? nodes.begin()->first : std::string();
 }
 
 void write_place(json::Node spec, std::string_view path, std::string_view hostname) {
@@ -159,13 +155,10 @@ Result<api::Plan> plan_local_path(const Now& now, const api::Key& key) {
 
 // A node or a class that comes may be what a claim lacked; with a node, its directories go.
 void wake_ours(const News& change, const api::State& state, Keys& keys) {
-  if (change.type == api::ChangeType::kModified) return;
-  const bool gone = change.type == api::ChangeType::kDeleted;
-  const api::Kind& kind = gone ? api::kPersistentVolume : api::kPersistentVolumeClaim;
-  api::for_each(state, kind, {}, [&](const api::ObjectRef& object) {
-    if (contains(object->text(), api::kLocalPath))
-      keys.insert({&kind, std::string(object->ns()), std::string(object->name())});
-  });
+  if (change.type == api::ChangeType::kDeleted)
+    keys.insert_group(state, api::related(api::Relation::kVolumeOfDriver, {api::kLocalPath}));
+  else if (change.type == api::ChangeType::kAdded && !change.is_found)
+    keys.insert_group(state, api::related(api::Relation::kUnboundClaim));
 }
 
 constexpr Watch kWatches[] = {{&api::kPersistentVolumeClaim, wake_itself},
@@ -177,6 +170,9 @@ constexpr Watch kWatches[] = {{&api::kPersistentVolumeClaim, wake_itself},
 
 bool has_pinned_node(const api::State& state, json::Node volume) {
   const std::string_view host = api::pinned_host(volume);
+  json::Tree named_tree;
+  const api::ObjectRef named = state.get(api::kNode, {}, host);
+  if (named && hostname_of(named->parse(named_tree)) == host) return true;
   bool found = false;
   const bool is_complete = api::for_each(state, api::kNode, {}, [&](const api::ObjectRef& object) {
     json::Tree tree;

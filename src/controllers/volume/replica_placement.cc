@@ -45,13 +45,15 @@ ReplicaPlacement::ReplicaPlacement(const Now& now, std::string_view storage_clas
 }
 
 void ReplicaPlacement::consider_pod_of(const api::Object& claim) {
-  api::for_each(now_.state, api::kPod, claim.ns(), [&](const api::ObjectRef& object) {
-    if (pod_ || !contains(object->text(), claim.name())) return;
-    const Parsed pod = parse(object);
-    if (has_ended(pod.node) || std::ranges::count(api::claims_of(pod.node), claim.name()) == 0)
-      return;
-    pod_ = object;
-  });
+  api::for_each_related(
+      now_.state, api::related(api::Relation::kClaimUser, {claim.ns(), claim.name()}),
+      [&](const api::ObjectRef& object) {
+        if (pod_ || !contains(object->text(), claim.name())) return;
+        const Parsed pod = parse(object);
+        if (has_ended(pod.node) || std::ranges::count(api::claims_of(pod.node), claim.name()) == 0)
+          return;
+        pod_ = object;
+      });
   if (!pod_) return;
   for (const std::string& name : api::claims_of(parse(pod_).node)) {
     const api::ObjectRef other = now_.state.get(api::kPersistentVolumeClaim, claim.ns(), name);

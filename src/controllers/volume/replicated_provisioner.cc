@@ -85,16 +85,17 @@ Result<> provision_replicated(const Now& now,
 Result<api::Plan> plan_replicated_claims(const Now& now, const api::Key&) {
   constexpr size_t kFailuresMax = 64;  // in one plan
   api::Plan plan;
-  api::for_each(now.state, api::kPersistentVolumeClaim, {}, [&](const api::ObjectRef& object) {
-    const api::ObjectRef made_by =
-        plan.calls.empty() ? replicated_class_of(now.state, *object) : api::ObjectRef();
-    if (!made_by || now.state.get(api::kPersistentVolume, {}, provisioned_volume_name(*object)))
-      return;
-    const Parsed claim = parse(object);
-    const Result<> made = provision_replicated(now, claim, parse(made_by).node, plan);
-    if (!made && plan.notes.size() < kFailuresMax)
-      fail_provisioning(claim, made.error().message, plan);
-  });
+  api::for_each_related(
+      now.state, api::related(api::Relation::kUnboundClaim), [&](const api::ObjectRef& object) {
+        const api::ObjectRef made_by =
+            plan.calls.empty() ? replicated_class_of(now.state, *object) : api::ObjectRef();
+        if (!made_by || now.state.get(api::kPersistentVolume, {}, provisioned_volume_name(*object)))
+          return;
+        const Parsed claim = parse(object);
+        const Result<> made = provision_replicated(now, claim, parse(made_by).node, plan);
+        if (!made && plan.notes.size() < kFailuresMax)
+          fail_provisioning(claim, made.error().message, plan);
+      });
   return plan;
 }
 

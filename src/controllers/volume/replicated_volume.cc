@@ -199,8 +199,12 @@ Result<api::Plan> plan_replicated_volume(const Now& now, const api::Key& key) {
   return plan;
 }
 
+void all_replicated_volumes(const api::State& state, Keys& keys) {
+  wake_volumes_of_driver(state, api::kReplicatedDriver, keys);
+}
+
 void wake_replicas_of_node(const News& change, const api::State& state, Keys& keys) {
-  if (concerns_replicas(change)) all_csi_volumes(state, keys);
+  if (concerns_replicas(change)) all_replicated_volumes(state, keys);
 }
 
 void wake_owner_of_secret(const News& change, const api::State&, Keys& keys) {
@@ -217,6 +221,6 @@ constexpr Watch kReplicationWatches[] = {{&api::kPersistentVolume, wake_itself},
 }  // namespace
 
 const Controller kReplicatedVolumeController{"replicated-volume-controller", kReplicationWatches,
-                                             plan_replicated_volume, all_csi_volumes};
+                                             plan_replicated_volume, all_replicated_volumes};
 
 }  // namespace coracle::controllers

@@ -64,13 +64,9 @@ class ClaimPlan {
 void ClaimPlan::look() {
   const bool placed = bool{claim_.node["metadata"]["annotations"][api::kSelectedNode]};
   const bool delayed = !placed && api::waits_for_consumer(now_.state, claim_.node);
-  // Only what is reserved for it already; the rest is for the scheduler to say.
-  struct Reserved final : api::VolumeTest {
-    bool passes(json::Node volume) const override { return bool{volume["spec"]["claimRef"]}; }
-  };
-  const Reserved reserved;
-  const api::ObjectRef found =
-      api::find_volume(now_.state, claim_.node, delayed ? &reserved : nullptr);
+  api::ObjectRef found = api::find_reserved_volume(now_.state, claim_.node);
+  // For a delayed claim, the scheduler chooses among the free ones.
+  if (!found && !delayed) found = api::find_free_volume(now_.state, claim_.node);
   if (found) return bind(parse(found));
   if (take_default_class()) return;
   const std::string_view name = api::storage_class_of(claim_.node);
@@ -336,15 +332,8 @@ void wake_reserved(const api::Object& volume, Keys& keys) {
                std::string(reference["name"].string())});
 }
 
-// Claims that look for a volume: all, or those of one class.
 void wake_seekers(const api::State& state, std::string_view class_name, Keys& keys) {
-  api::for_each(state, api::kPersistentVolumeClaim, {}, [&](const api::ObjectRef& object) {
-    json::Tree tree;
-    const json::Node claim = object->parse(tree);
-    if (!api::is_bound(claim) && api::storage_class_of(claim) == class_name)
-      keys.insert(
-          {&api::kPersistentVolumeClaim, std::string(object->ns()), std::string(object->name())});
-  });
+  keys.insert_group(state, api::related(api::Relation::kUnboundClaim, {class_name}));
 }
 
 void wake_for_volume(const News& change, const api::State& state, Keys& keys) {
@@ -354,16 +343,12 @@ void wake_for_volume(const News& change, const api::State& state, Keys& keys) {
   json::Tree tree;
   const json::Node volume = change.after->parse(tree);
   const bool is_free = volume["status"]["phase"].string() == "Available";
-  if (is_free || change.type == api::ChangeType::kDeleted)
+  const bool is_deleted = change.type == api::ChangeType::kDeleted;
+  if (is_free && !is_deleted && !volume["spec"]["claimRef"])
     wake_seekers(state, api::storage_class_of(volume), keys);
-  if (change.type != api::ChangeType::kDeleted) return;
-  // A claim that is bound to it may name it without being named by it.
-  api::for_each(state, api::kPersistentVolumeClaim, {}, [&](const api::ObjectRef& object) {
-    json::Tree claim_tree;
-    if (object->parse(claim_tree)["spec"]["volumeName"].string() == change.after->name())
-      keys.insert(
-          {&api::kPersistentVolumeClaim, std::string(object->ns()), std::string(object->name())});
-  });
+  // A claim may name it without being named by it.
+  if (is_free || is_deleted)
+    keys.insert_group(state, api::related(api::Relation::kClaimOfVolume, {change.after->name()}));
 }
 
 void wake_for_claim(const News& change, const api::State& state, Keys& keys) {
@@ -372,13 +357,9 @@ void wake_for_claim(const News& change, const api::State& state, Keys& keys) {
   json::Tree tree;
   const std::string_view volume = claim.parse(tree)["spec"]["volumeName"].string();
   if (!volume.empty()) keys.insert({&api::kPersistentVolume, {}, std::string(volume)});
-  if (change.type != api::ChangeType::kDeleted) return;
-  api::for_each(state, api::kPersistentVolume, {}, [&](const api::ObjectRef& object) {
-    json::Tree volume_tree;
-    const json::Node reference = object->parse(volume_tree)["spec"]["claimRef"];
-    if (reference["uid"].string() == claim.uid())
-      keys.insert({&api::kPersistentVolume, {}, std::string(object->name())});
-  });
+  if (change.type == api::ChangeType::kDeleted)
+    keys.insert_group(state,
+                      api::related(api::Relation::kVolumeOfClaim, {claim.ns(), claim.name()}));
 }
 
 void wake_for_class(const News& change, const api::State& state, Keys& keys) {

@@ -23,10 +23,9 @@ constexpr std::string_view kShutDown = "\"deletionGracePeriodSeconds\":0";
 ClaimUsers users_of(const api::State& state, const Parsed& claim) {
   const std::string_view name = claim.ref->name();
   std::vector<ClaimUser> users;
-  const bool is_complete =
-      api::for_each(state, api::kPod, claim.ref->ns(), [&](const api::ObjectRef& pod) {
-        // The claim of an ephemeral volume is named nowhere in the pod.
-        if (!contains(pod->text(), name) && !contains(pod->text(), kClaimTemplate)) return;
+  const bool is_complete = api::for_each_related(
+      state, api::related(api::Relation::kClaimUser, {claim.ref->ns(), name}),
+      [&](const api::ObjectRef& pod) {
         const std::vector<std::string> claims = api::claims_of(parse(pod).node);
         if (std::ranges::find(claims, name) == claims.end()) return;
         // The kubelet starts no Pod that uses a claim being deleted, so only one with a node

@@ -48,8 +48,9 @@ TransferPods find_transfer_pods(const Now& now,
     else
       pods.to_stop.push_back(object);
   };
-  pods.is_complete =
-      api::for_each(now.state, api::kPod, claim["namespace"].string("default"), take);
+  pods.is_complete = api::for_each_related(
+      now.state,
+      api::related(api::Relation::kClaimUser, {claim["namespace"].string("default"), name}), take);
   return pods;
 }
 

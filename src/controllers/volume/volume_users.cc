@@ -4,6 +4,7 @@
 #include "api/pod/claims.h"
 #include "api/pod/pod_phase.h"
 #include "api/pod/volume_transfer.h"
+#include "api/relations.h"
 #include "api/skim.h"
 #include "base/search.h"
 #include "controllers/summary.h"
@@ -42,12 +43,12 @@ std::vector<VolumeUser> volume_users(const api::State& state, const api::Object&
   std::vector<VolumeUser> users;
   const api::ObjectRef claim = bound_claim(state, volume);
   if (!claim) return users;
-  api::for_each(state, api::kPod, claim->ns(), [&](const api::ObjectRef& pod) {
-    // The name of an ephemeral volume's claim begins with that of its Pod.
-    if (!contains(pod->text(), claim->name()) && !claim->name().starts_with(pod->name())) return;
-    if (may_have_claims(*pod) && api::is_bound_user(parse(pod).node, claim->name()))
-      users.push_back({reference_to(*pod), std::string(api::node_of(*pod)), pod->deleting()});
-  });
+  api::for_each_related(
+      state, api::related(api::Relation::kClaimUser, {claim->ns(), claim->name()}),
+      [&](const api::ObjectRef& pod) {
+        if (api::is_bound_user(parse(pod).node, claim->name()))
+          users.push_back({reference_to(*pod), std::string(api::node_of(*pod)), pod->deleting()});
+      });
   return users;
 }
 
@@ -66,9 +67,8 @@ void wake_volume_of_claim(const News& change, const api::State& state, Keys& key
   if (!name.empty()) wake_if_csi(state.get(api::kPersistentVolume, {}, name), keys);
 }
 
-void all_csi_volumes(const api::State& state, Keys& keys) {
-  api::for_each(state, api::kPersistentVolume, {},
-                [&keys](const api::ObjectRef& volume) { wake_if_csi(volume, keys); });
+void wake_volumes_of_driver(const api::State& state, std::string_view driver, Keys& keys) {
+  keys.insert_group(state, api::related(api::Relation::kVolumeOfDriver, {driver}));
 }
 
 }  // namespace coracle::controllers

@@ -23,6 +23,6 @@ std::vector<VolumeUser> volume_users(const api::State& state, const api::Object&
 // These wake the CSI volumes whose users may have changed.
 void wake_volumes_of_pod(const News& change, const api::State& state, Keys& keys);
 void wake_volume_of_claim(const News& change, const api::State& state, Keys& keys);
-void all_csi_volumes(const api::State& state, Keys& keys);
+void wake_volumes_of_driver(const api::State& state, std::string_view driver, Keys& keys);
 
 }  // namespace coracle::controllers

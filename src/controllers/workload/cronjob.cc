@@ -5,6 +5,7 @@
 // looked at again every minute, so that a clock that is set does not make a schedule sleep on; what
 // was scheduled in a future that turned out to be wrong is forgotten.
 #include <algorithm>
+#include <map>
 
 #include "api/cron.h"
 #include "base/bytes.h"
@@ -73,14 +74,8 @@ class Cron {
   json::Node status_;
   api::Plan plan_;
   std::vector<Parsed> jobs_;
+  std::map<std::string_view, json::Node> active_;  // the entries of the status, by their Jobs' UIDs
 };
-
-json::Node find_active(json::Node status, std::string_view uid) {
-  for (const json::Node reference : status["active"]) {
-    if (reference["uid"].string() == uid) return reference;
-  }
-  return {};
-}
 
 std::string_view end_of(json::Node job) {
   return find_condition(job["status"], "Complete")["status"].string() == "True" ? "Complete"
@@ -90,10 +85,14 @@ std::string_view end_of(json::Node job) {
 void Cron::find_jobs() {
   jobs_ = controlled_by(now_, api::kJob, cron_.ref->ns(), cron_.ref->uid());
   sort(jobs_, [](const Parsed& a, const Parsed& b) { return a.ref->name() < b.ref->name(); });
+  for (const Parsed& job : jobs_)
+    active_[job.ref->uid()] = {};
   for (const json::Node reference : status_["active"]) {
-    const bool there = std::ranges::any_of(
-        jobs_, [&](const Parsed& job) { return job.ref->uid() == reference["uid"].string(); });
-    if (there) continue;
+    if (const auto job = active_.find(reference["uid"].string());
+        job != active_.end() && !job->second) {
+      job->second = reference;
+      continue;
+    }
     if (plan_.notes.size() < kMissingJobEventsMax)
       tell(false, "MissingJob", join({"Active job went missing: ", reference["name"].string()}));
     status_["active"].remove_child(reference);
@@ -104,10 +103,10 @@ void Cron::find_jobs() {
 }
 
 void Cron::note_active(const Parsed& job) {
-  const json::Node listed = find_active(status_, job.ref->uid());
+  json::Node& listed = active_[job.ref->uid()];
   if (is_finished_job(job.node)) {
     if (listed) {
-      status_["active"].remove_child(listed);
+      status_["active"].remove_child(std::exchange(listed, {}));
       tell(false, "SawCompletedJob",
            join({"Saw completed job: ", job.ref->name(), ", condition: ", end_of(job.node)}));
     }
@@ -124,7 +123,7 @@ void Cron::note_active(const Parsed& job) {
            join({"Saw a job that the controller did not create or forgot: ", job.ref->name()}));
     return;
   }
-  const json::Node reference = status_.array("active").append_object();
+  const json::Node reference = listed = status_.array("active").append_object();
   reference.set("kind", "Job");
   reference.set("namespace", job.ref->ns());
   reference.set("name", job.ref->name());
@@ -287,7 +286,7 @@ void Cron::start(Wall at) {
 
 void Cron::replace_active() {
   for (const Parsed& job : jobs_) {
-    const json::Node listed = find_active(status_, job.ref->uid());
+    const json::Node listed = active_[job.ref->uid()];
     if (!listed || job.ref->deleting()) continue;
     plan_.add(delete_call(*job.ref),
               {cron_.ref, false, "SuccessfulDelete", join({"Deleted job ", job.ref->name()}), {}});

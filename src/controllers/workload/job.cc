@@ -279,7 +279,7 @@ void read_job_pods(const Now& now, const api::Key& key, ReadAhead& pods) {
   if (!job) return;
   json::Tree tree;
   pods.add_controlled(
-      now.census, *job,
+      now.state, *job,
       {is_counted_success, api::LabelSelector::from_object(job->parse(tree)["spec"]["selector"])});
 }
 
@@ -296,11 +296,7 @@ void wake_orphan(const News& change, const api::State& state, Keys& keys) {
 void wake_pods_of_gone_job(const News& change, const api::State& state, Keys& keys) {
   if (change.type != api::ChangeType::kDeleted) return wake_itself(change, state, keys);
   const api::Object& job = *change.after;
-  if (wake_many_pods(change.census, job, keys)) return;
-  for_each_owned(state, api::kPod, job.ns(), job.uid(), [&](const api::ObjectRef& pod) {
-    if (may_be_held(*pod))
-      keys.insert({&api::kPod, std::string(job.ns()), std::string(pod->name())});
-  });
+  keys.insert_group(state, api::related(api::Relation::kOwner, {job.uid()}), &api::kPod);
 }
 
 constexpr Watch kWatches[] = {

@@ -214,13 +214,13 @@ Result<api::Plan> plan_replicas(const Now& now, const api::Key& key) {
 void read_replicas(const Now& now, const api::Key& key, ReadAhead& pods) {
   const api::ObjectRef object = now.state.get(*key.kind, key.ns, key.name);
   if (!object) return;
-  pods.add_controlled(now.census, *object);
+  pods.add_controlled(now.state, *object);
   const Parsed set = parse(object);
   const int64_t wanted = set.node["spec"]["replicas"].integer(1);
   const int64_t active = set.node["status"]["replicas"].integer();  // as the last plan counted
   if (wanted == 0 || active <= wanted) return;
   for (const Parsed& sibling : siblings_of(now, set))
-    pods.add_controlled(now.census, *sibling.ref);
+    pods.add_controlled(now.state, *sibling.ref);
 }
 
 // Sets are large: that one of a thousand pods was bound is no reason to read all of them.
@@ -237,27 +237,10 @@ constexpr Watch kWatches[] = {
     {&api::kPod, wake_adopters<api::kReplicaSet>},
 };
 
-// Selectors of ReplicationControllers are plain maps.
-void wake_adopting_controllers(const News& change, const api::State& state, Keys& keys) {
-  const api::Object& object = *change.after;
-  if (change.type == api::ChangeType::kDeleted || object.deleting() || change.owner().controls())
-    return;
-  api::for_each(state, api::kReplicationController, object.ns(), [&](const api::ObjectRef& owner) {
-    json::Tree tree;
-    json::Tree owner_tree;
-    const json::Node pod = object.parse(tree);
-    const auto selector =
-        api::LabelSelector::from_map(owner->parse(owner_tree)["spec"]["selector"]);
-    if (selector.matches(pod["metadata"]["labels"]))
-      keys.insert(
-          {&api::kReplicationController, std::string(owner->ns()), std::string(owner->name())});
-  });
-}
-
 constexpr Watch kOldWatches[] = {
     {&api::kReplicationController, wake_itself},
     {&api::kPod, wake_counting<api::kReplicationController>},
-    {&api::kPod, wake_adopting_controllers},
+    {&api::kPod, wake_adopters<api::kReplicationController>},
 };
 
 }  // namespace

@@ -72,19 +72,13 @@ bool copy_annotations(json::Node from, json::Node metadata) {
 
 // It stops at the first, as a set may have thousands.
 bool has_running_pod(const api::State& state, const api::Object& set) {
-  struct Search final : api::Visitor {
-    explicit Search(const api::Object& of) : owner(of) {}
-    bool visit(const api::ObjectRef& object) override {
-      if (&object->kind() != &api::kPod || object->ns() != owner.ns()) return true;
-      const Parsed pod = parse(object);
-      found = is_controlled_by(pod.node, owner.uid()) && !has_ended(pod.node);
-      return !found;
-    }
-    const api::Object& owner;
-    bool found = false;
-  } search(set);
-  state.list_owned_by(set.uid(), search);
-  return search.found;
+  bool found = false;
+  for_each_owned(state, api::kPod, set.ns(), set.uid(), [&](const api::ObjectRef& object) {
+    const Parsed pod = parse(object);
+    found = is_controlled_by(pod.node, set.uid()) && !has_ended(pod.node);
+    return !found;
+  });
+  return found;
 }
 
 }  // namespace

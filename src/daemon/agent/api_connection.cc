@@ -15,6 +15,7 @@ Result<> ApiConnection::open_client() {
       client::RemotePorts{platform.clock(), platform.network(), platform.random(), platform.disk(),
                           queue},
       options_);
+  client_->report_to(platform.budget().shares);
   Result<> cached = client_->remember();
   policy_peers_ = std::make_unique<client::PolicyPeers>(
       client::PolicyPeers::Context{*client_, platform.clock(), platform.disk(), queue,

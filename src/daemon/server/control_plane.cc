@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "config/image_settings.h"
 #include "config/release.h"
+#include "daemon/memory/controller_pause.h"
 
 namespace coracle::daemon {
 
@@ -52,7 +53,8 @@ ControlPlane::ControlPlane(ServerState& state)
              state.platform.network(),
              state.platform.random(),
              router_options(state)),
-      usages_(state.platform.clock(), state.platform.budget().memory, nodes_) {
+      usages_(state.platform.clock(), state.platform.budget().memory, nodes_),
+      is_paused_(ControllerPause::is_due(state.platform.budget())) {
   Platform& platform = state.platform;
   const Config& config = state.options();
   if (config.audit_log_maxsize > 0) {
@@ -78,18 +80,33 @@ ControlPlane::ControlPlane(ServerState& state)
 void ControlPlane::start_controllers() {
   leader_.reset();
   leader_bundle_ = state_.identity.ca_bundle;
-  LeaderOptions options{.node_name = state_.node_name(),
-                        .authority = {state_.identity.ca_key_pem, leader_bundle_},
-                        .cluster_cidr = state_.layout().cluster_cidr.text(),
-                        .profiles = state_.config.settings().profiles,
-                        .balances = state_.options().load_balancer == "nodes",
-                        .is_agentless = state_.options().disable_agent,
-                        .pool = state_.config.pool(),
-                        .listeners = listener_ports(state_.options()),
-                        .plan_bytes_max = state_.platform.budget().request_bytes_max / 2};
+  const budget::Shares& shares = state_.platform.budget().shares;
+  LeaderOptions options{
+      .node_name = state_.node_name(),
+      .authority = {state_.identity.ca_key_pem, leader_bundle_},
+      .cluster_cidr = state_.layout().cluster_cidr.text(),
+      .profiles = state_.config.settings().profiles,
+      .balances = state_.options().load_balancer == "nodes",
+      .is_agentless = state_.options().disable_agent,
+      .pool = state_.config.pool(),
+      .listeners = listener_ports(state_.options()),
+      .plan_bytes_max = shares.bytes_of(budget::Component::kPlans),
+      .queue_bytes_max = shares.bytes_of(budget::Component::kQueues),
+      .scheduler_window_bytes_max = shares.bytes_of(budget::Component::kScheduler) / 2,
+      .is_paused = is_paused_};
   leader_ = std::make_unique<LeaderSide>(state_.platform, *state_.store, api_, usages_,
                                          std::move(options));
   leader_->start();
+}
+
+void ControlPlane::resume_controllers() {
+  is_paused_ = false;
+  start_controllers();
+}
+
+void ControlPlane::offer_plan_memory(size_t free_bytes) {
+  const size_t share = state_.platform.budget().shares.bytes_of(budget::Component::kPlans);
+  leader_->limit_plan_memory(share + std::min(share, free_bytes));
 }
 
 void ControlPlane::use_local_node(node::Agent& agent) {

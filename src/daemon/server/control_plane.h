@@ -25,7 +25,10 @@ class ControlPlane {
   ControlPlane(const ControlPlane&) = delete;
   ControlPlane& operator=(const ControlPlane&) = delete;
 
-  void start_controllers();  // From now on they run whenever this server leads.
+  void start_controllers();   // From now on they run whenever this server leads.
+  void resume_controllers();  // after a ControllerPause
+  void note_memory_use(budget::Shares& shares) const { leader_->note_memory_use(shares); }
+  void offer_plan_memory(size_t free_bytes);  // that the other shares leave unused
   void use_local_node(node::Agent& agent);
   void on_identity_changed();
   void on_time_step() { kubeconfigs_->check(); }
@@ -47,6 +50,7 @@ class ControlPlane {
   nodeapi::UsageRouter usages_;
   std::unique_ptr<LeaderSide> leader_;
   std::string leader_bundle_;  // the CAs that leader_ was made with
+  bool is_paused_ = false;
 };
 
 }  // namespace coracle::daemon

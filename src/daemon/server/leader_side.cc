@@ -113,6 +113,8 @@ LeaderSide::LeaderSide(cluster::Host machine,
   controllers_.reserve(options_.listeners);
   controllers_.consult(scheduler_);
   controllers_.limit_plan_memory(options_.plan_bytes_max);
+  controllers_.limit_queue_memory(options_.queue_bytes_max);
+  scheduler_.limit_window_memory(options_.scheduler_window_bytes_max);
   if (!options_.balances) controllers_.leave_load_balancers();
   if (!options_.pool.empty()) controllers_.allocate_from(options_.pool);
   for (const scheduler::Profile& profile : options_.profiles)
@@ -142,6 +144,12 @@ void LeaderSide::stop() {
   controllers_.stop();
   first_token_.reset();
   scheduler_.stop();
+}
+
+void LeaderSide::note_memory_use(budget::Shares& shares) const {
+  shares.set_used(budget::Component::kPlans, controllers_.plan_bytes());
+  shares.set_used(budget::Component::kQueues, controllers_.queue_bytes());
+  shares.set_used(budget::Component::kScheduler, scheduler_.bytes() + controllers_.node_bytes());
 }
 
 // Pods find the servers by these, so whatever others do to them is undone. After our own write the
@@ -176,9 +184,9 @@ void LeaderSide::on_turn_end() {
     leader_changes.add();
   const bool leads = standing.leading;
   if (leads && !leading_) {
-    controllers_.start();
+    if (!options_.is_paused) controllers_.start();
     first_token_.emplace(own_client_, clock_);
-    scheduler_.start();
+    if (!options_.is_paused) scheduler_.start();
     published_.clear();
     keeps_endpoints_ = holds_leases_ = false;
     first_commit_ = store_.membership().standing().commit;

@@ -11,6 +11,7 @@
 #include "api/network/address_pool.h"
 #include "apiserver/local_client.h"
 #include "base/log_problems.h"
+#include "budget/shares.h"
 #include "cluster/host.h"
 #include "cluster/join/first_token_window.h"
 #include "cluster/server_readiness.h"
@@ -31,6 +32,9 @@ struct LeaderOptions {
   api::AddressPool pool = {};
   api::ListenerPorts listeners = {};
   size_t plan_bytes_max = SIZE_MAX;
+  size_t queue_bytes_max = SIZE_MAX;
+  size_t scheduler_window_bytes_max = SIZE_MAX;
+  bool is_paused = false;  // the controllers and the scheduler
 };
 
 class LeaderSide final : store::StandingListener,
@@ -52,6 +56,8 @@ class LeaderSide final : store::StandingListener,
 
   void start();  // from now on it follows elections
   void stop();
+  void note_memory_use(budget::Shares& shares) const;
+  void limit_plan_memory(size_t bytes) { controllers_.limit_plan_memory(bytes); }
 
  private:
   struct ServerRecord {

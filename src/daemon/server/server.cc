@@ -81,7 +81,7 @@ Result<> Server::start_api_and_node() {
 Result<> Server::start_operations() {
   Platform& platform = state_.platform;
   apiserver::LocalClient& client = control_plane_->client();
-  monitors_ = std::make_unique<ServerMonitors>(state_, client, listener_->joins());
+  monitors_ = std::make_unique<ServerMonitors>(state_, *control_plane_, client, listener_->joins());
   manifests_ = std::make_unique<cluster::ManifestApplier>(
       cluster::ManifestApplier::Context{*state_.store, client, platform.clock(), platform.disk(),
                                         platform.queues(), platform.files()},

@@ -5,7 +5,10 @@
 
 namespace coracle::daemon {
 
-ServerMonitors::ServerMonitors(ServerState& state, api::Client& client, cluster::JoinSite& joins)
+ServerMonitors::ServerMonitors(ServerState& state,
+                               ControlPlane& control_plane,
+                               api::Client& client,
+                               cluster::JoinSite& joins)
     : state_(state),
       store_damage_({state.platform, *state.store, client, state.store_options.directory,
                      state.node_name(),
@@ -25,7 +28,9 @@ ServerMonitors::ServerMonitors(ServerState& state, api::Client& client, cluster:
       problems_(client, state.platform.clock(), state.node_name()),
       ignored_options_(client, state.platform.clock(), state.node_name(), "OptionsIgnored"),
       settings_(state.record_context(), client, state.config.given_settings(), *this),
-      address_(state.platform, state.options(), state.layout(), client, state.inputs) {
+      address_(state.platform, state.options(), state.layout(), client, state.inputs),
+      heap_(state, control_plane),
+      pause_(state, control_plane) {
   state.peers->use_responder(&search_responder_);
   state.peers->report_callers_to(&former_cluster_);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What watches a running server: its store, its disk, its address, the cluster's settings and other
-// clusters. Each reports through the API, or gives the life cycle an input.
+// What watches a running server: its store, its disk, its memory, its address, the cluster's
+// settings and other clusters. Each reports through the API, or gives the life cycle an input.
 #pragma once
 
 #include <memory>
@@ -13,6 +13,8 @@
 #include "cluster/search/search_responder.h"
 #include "cluster/settings/settings_keeper.h"
 #include "daemon/address_monitor.h"
+#include "daemon/memory/controller_pause.h"
+#include "daemon/memory/heap_guard.h"
 #include "daemon/problem_report.h"
 #include "daemon/server/server_state.h"
 #include "daemon/server/store_failure_watch.h"
@@ -21,7 +23,10 @@ namespace coracle::daemon {
 
 class ServerMonitors final : cluster::SettingsKeeper::Listener {
  public:
-  ServerMonitors(ServerState& state, api::Client& client, cluster::JoinSite& joins);
+  ServerMonitors(ServerState& state,
+                 ControlPlane& control_plane,
+                 api::Client& client,
+                 cluster::JoinSite& joins);
   ~ServerMonitors();
   ServerMonitors(const ServerMonitors&) = delete;
   ServerMonitors& operator=(const ServerMonitors&) = delete;
@@ -43,6 +48,8 @@ class ServerMonitors final : cluster::SettingsKeeper::Listener {
   cluster::NodeCondition ignored_options_;
   cluster::SettingsKeeper settings_;
   AddressMonitor address_;
+  HeapGuard heap_;
+  ControllerPause pause_;
 };
 
 }  // namespace coracle::daemon

@@ -2,6 +2,7 @@
 #include "node/cni/attachments.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "api/network/added_pod_ranges.h"
@@ -13,9 +14,11 @@
 namespace coracle::node {
 namespace {
 
-// Each plugin takes megabytes, so few start at once. One that hangs soon stops counting.
-constexpr int kStartingPluginsMax = 4;
-constexpr Duration kPluginStartTime = seconds(2);
+// The plugins of one Pod. Those that hang, as for a DHCP server that is off, keep it all.
+constexpr size_t kPluginBytes = size_t{3} << 20;
+constexpr size_t kJobsMin = 2;
+constexpr size_t kJobsMax = 12;
+constexpr size_t kJobsOfAKindMax = 4;
 
 constexpr Backoff kDeletePause{seconds(1), minutes(10)};
 constexpr int kDeletesWithNamespace = 3;  // Until then the interfaces keep their addresses.
@@ -130,6 +133,12 @@ void Attachments::attach(const std::string& uid,
   Entry& entry = entries_[uid];
   entry.is_wanted = true;
   entry.next = Step::kAdd;
+  entry.networks.clear();
+  if (json::Tree tree; tree.parse(record)) {
+    for (const json::Node network : tree.root()["networks"])
+      entry.networks += join({network["selection"]["namespace"].string(), "/",
+                              network["selection"]["name"].string(), " "});
+  }
   entry.record = std::move(record);
   entry.network_namespace = std::move(network_namespace);
   entry.outcome.reset();
@@ -189,25 +198,35 @@ void Attachments::schedule(Mono at) {
   timer_->arm(at);
 }
 
+// No kind gets all places, so one network that hangs delays no other.
+std::string Attachments::kind_of(const Entry& entry) {
+  return entry.next == Step::kAdd ? entry.networks : "DEL " + entry.networks;
+}
+
 void Attachments::on_alarm(port::Timer&) {
   const Mono now = clock_.now();
-  int starting = 0;
+  const size_t share =
+      shares_ != nullptr ? shares_->bytes_of(budget::Component::kChildren) : SIZE_MAX;
+  const size_t jobs_max = std::clamp(share / kPluginBytes, kJobsMin, kJobsMax);
+  std::multiset<std::string> running;
   for (auto at = entries_.begin(); at != entries_.end();) {
     Entry& entry = at->second;
     if (!entry.runner) entry.queue.reset();
-    if (entry.runner && now - entry.started < kPluginStartTime) ++starting;
+    if (entry.runner) running.insert(entry.kind);
     const bool is_over = !entry.is_wanted && !entry.runner && entry.next == Step::kNone;
     at = is_over ? entries_.erase(at) : std::next(at);
   }
   std::optional<Mono> again;
   for (auto& [uid, entry] : entries_) {
     if (entry.runner || entry.next == Step::kNone) continue;
-    const Mono due =
-        std::max(entry.not_before, starting < kStartingPluginsMax ? now : now + kPluginStartTime);
-    if (due > now) {
-      again = std::min(again.value_or(due), due);
+    if (entry.not_before > now) {
+      again = std::min(again.value_or(entry.not_before), entry.not_before);
       continue;
     }
+    // The end of a job leads here again.
+    if (running.size() >= jobs_max ||
+        running.count(kind_of(entry)) >= std::min(jobs_max / 2, kJobsOfAKindMax))
+      continue;
     if (Result<> taken = entry.next == Step::kAdd ? take_addresses(uid, entry) : Result<>();
         !taken) {
       entry.next = Step::kNone;
@@ -215,12 +234,13 @@ void Attachments::on_alarm(port::Timer&) {
       listener_->on_attachment_changed(uid);
       continue;
     }
-    ++starting;
-    entry.started = now;
+    entry.kind = *running.insert(kind_of(entry));
     entry.runner = node_.host.new_runner();
     entry.queue = queues_.create("cni", port::Priority::kNormal);
     entry.queue->submit(entry.job, std::make_unique<Job>(*this, uid, entry));
   }
+  if (shares_ != nullptr)
+    shares_->set_used(budget::Component::kChildren, running.size() * kPluginBytes);
   if (again) schedule(*again);
 }
 

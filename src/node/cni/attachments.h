@@ -11,6 +11,7 @@
 
 #include "api/client.h"
 #include "api/network/static_addresses.h"
+#include "budget/shares.h"
 #include "node/cni/cni_calls.h"
 #include "port/clock.h"
 #include "port/jobs.h"
@@ -37,6 +38,7 @@ class Attachments final : port::Alarm {
 
   const CniNode& node() const { return node_; }
   void use_pod_ranges_of(const api::State& state) { state_ = &state; }
+  void charge_to(budget::Shares& shares) { shares_ = &shares; }
   void start(Listener& listener);  // reads the records, once the Pods are adopted
   void check_attached();           // for lost interfaces and DHCP daemons
 
@@ -59,13 +61,15 @@ class Attachments final : port::Alarm {
     std::optional<Result<std::string>> outcome;
     int failed_deletes = 0;
     Mono not_before;
-    Mono started;
+    std::string networks;                        // the names of those that it asks for
+    std::string kind;                            // of the job that runs; see kind_of()
     std::shared_ptr<port::PluginRunner> runner;  // while a job runs
     std::unique_ptr<port::JobQueue> queue;
     port::JobHandle job;
   };
 
   Result<> take_addresses(const std::string& uid, Entry& entry);
+  static std::string kind_of(const Entry& entry);
   void schedule(Mono at);
   void on_alarm(port::Timer& timer) override;
   void on_job_done(const std::string& uid, Result<std::string> outcome);
@@ -73,6 +77,7 @@ class Attachments final : port::Alarm {
   const CniNode node_;
   port::Clock& clock_;
   port::JobQueues& queues_;
+  budget::Shares* shares_ = nullptr;
   const api::State* state_ = nullptr;
   Listener* listener_ = nullptr;
   std::unique_ptr<port::Timer> timer_;

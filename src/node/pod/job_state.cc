@@ -66,10 +66,6 @@ void JobState::list(const api::Kind& kind, std::string_view ns, api::Visitor& vi
   visit_copies([&](api::Visitor& keys) { source_.list(kind, ns, keys); }, visitor);
 }
 
-void JobState::list_owned_by(std::string_view uid, api::Visitor& visitor) const {
-  visit_copies([&](api::Visitor& keys) { source_.list_owned_by(uid, keys); }, visitor);
-}
-
 uint64_t JobState::version() const {
   uint64_t version = 0;
   job_.call_on_loop([&] { version = source_.version(); });

@@ -16,7 +16,6 @@ class JobState final : public api::State {
                      std::string_view ns,
                      std::string_view name) const override;
   void list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const override;
-  void list_owned_by(std::string_view uid, api::Visitor& visitor) const override;
   uint64_t version() const override;
 
  private:

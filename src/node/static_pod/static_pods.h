@@ -89,9 +89,6 @@ class StaticPods final : public api::Client,
                      std::string_view name) const override;
   bool lacks(const api::Kind& kind, std::string_view ns, std::string_view name) const override;
   void list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const override;
-  void list_owned_by(std::string_view uid, api::Visitor& visitor) const override {
-    context_.client.state().list_owned_by(uid, visitor);
-  }
   uint64_t version() const override { return context_.client.state().version(); }
   bool hides(const api::Object& pod) const;
 

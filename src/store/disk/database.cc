@@ -18,6 +18,7 @@ constexpr uint64_t kFormat = 2;
 constexpr uint64_t kMetaFormat = 1;  // keys of the table meta, never reused
 constexpr uint64_t kMetaApplied = 2;
 constexpr uint64_t kMetaIdentity = 3;
+constexpr uint64_t kMetaKeysWitness = 4;
 
 constexpr const char* kWriterSettings =
     "PRAGMA page_size=4096;"
@@ -311,6 +312,7 @@ Result<bool> Writer::remove(std::string_view key) {
 
 Result<> Writer::commit(const Applied& applied) {
   TRY(set_meta(kMetaApplied, applied.encode()));
+  if (!applied.keys_witness.empty()) TRY(set_meta(kMetaKeysWitness, applied.keys_witness));
   int pages_before = 0;
   int ignored = 0;
   sqlite3_db_status(database_.get(), SQLITE_DBSTATUS_CACHE_WRITE, &pages_before, &ignored, 1);
@@ -394,8 +396,7 @@ Result<std::unique_ptr<Reader>> Reader::open(const std::string& path, const char
 }
 
 void Reader::close() {
-  for (SqliteStatement* statement :
-       {&begin_, &end_, &get_, &scan_, &owned_, &count_, &contains_, &index_}) {
+  for (SqliteStatement* statement : {&begin_, &end_, &get_, &scan_, &count_, &contains_, &index_}) {
     statement->reset();
   }
   database_.reset();
@@ -415,7 +416,6 @@ Result<> Reader::prepare() {
   TRY(compile(database_,
               "SELECT " CORACLE_ROW_COLUMNS " FROM object WHERE key > ?1 AND key < ?2 ORDER BY key",
               scan_));
-  TRY(compile(database_, "SELECT " CORACLE_ROW_COLUMNS " FROM object WHERE flags & 1", owned_));
   TRY(compile(database_, "SELECT count(*) FROM object WHERE key > ?1 AND key < ?2", count_));
   TRY(compile(database_, "SELECT key, id FROM object WHERE key > ?1 AND key < ?2 ORDER BY key",
               index_));
@@ -434,9 +434,12 @@ Result<> Reader::scan(std::string_view after, std::string_view end, RowSink& sin
   return feed(use.text(after).text(end), sink, "list rows");
 }
 
-Result<> Reader::scan_owned(RowSink& sink) const {
-  Use use(owned_);
-  return feed(use, sink, "list rows");
+Result<std::string> Reader::keys_witness() const {
+  SqliteStatement statement;
+  TRY(compile(database_, "SELECT v FROM meta WHERE k = ?1", statement));
+  Use use(statement);
+  if (!TRY(use.number(kMetaKeysWitness).step("read the digest of the keys"))) return std::string();
+  return std::string(use.bytes(0));
 }
 
 Result<uint64_t> Reader::count(std::string_view after, std::string_view end) const {

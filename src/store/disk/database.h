@@ -128,7 +128,7 @@ class Reader {
   Result<bool> get(std::string_view key, RowSink& sink) const;
   // In key order, after `after` (exclusive) and before `end`.
   Result<> scan(std::string_view after, std::string_view end, RowSink& sink) const;
-  Result<> scan_owned(RowSink& sink) const;  // rows with kHasOwners, in no order
+  Result<std::string> keys_witness() const;  // of Applied; empty if there is none
   Result<uint64_t> count(std::string_view after, std::string_view end) const;
   Result<bool> contains(std::string_view key) const;
   Result<> scan_index(std::string_view after, std::string_view end, KeySink& sink) const;
@@ -152,7 +152,7 @@ class Reader {
   void close();
   const char* vfs_ = nullptr;
   SqliteDatabase database_;
-  SqliteStatement begin_, end_, get_, scan_, owned_, count_, contains_, index_;
+  SqliteStatement begin_, end_, get_, scan_, count_, contains_, index_;
 };
 
 // The error of a write for which there was no room: it may be tried again later.

@@ -241,6 +241,7 @@ void Flusher::start(bool durably) {
   busy_ = true;
   if (memtable.old() == nullptr) {
     old_applied_ = listener_.applied_now();
+    old_applied_.keys_witness = listener_.keys_witness();
     if (!memtable.young().rows.empty()) memtable.age();
   }
   Durability durability = Durability::kLater;

@@ -25,8 +25,9 @@ inline constexpr Duration kFullRetry = seconds(5);
 class FlushListener {
  public:
   virtual void on_flushed() = 0;  // there is room again, or the attempt failed for now
-  virtual void on_state_failed(Error error) = 0;  // for good
-  virtual Applied applied_now() = 0;              // what the memtable and the rows are together
+  virtual void on_state_failed(Error error) = 0;     // for good
+  virtual std::string keys_witness() { return {}; }  // for Applied
+  virtual Applied applied_now() = 0;                 // what the memtable and the rows are together
 
  protected:
   ~FlushListener() = default;

@@ -39,7 +39,6 @@ class NoState final : public State {
  public:
   ObjectRef get(const Kind&, std::string_view, std::string_view) const override { return {}; }
   void list(const Kind&, std::string_view, Visitor&) const override {}
-  void list_owned_by(std::string_view, Visitor&) const override {}
   uint64_t version() const override { return 0; }
 };
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "api/relations.h"
 #include "base/bytes.h"
 #include "store/replication/transport.h"
 #include "store/store.h"
@@ -31,10 +32,10 @@ class MemoryStore final : public Store, public Membership {
     if (!key.ns.empty()) metadata.set("namespace", key.ns);
     if (!metadata["uid"]) metadata.set("uid", "uid-" + key.name);
     api::ObjectRef object = api::seal(*key.kind, body, ++version_).value();
-    for (auto& [uid, keys] : owned_)
+    for (auto& [group, keys] : related_)
       keys.erase(object->key());
-    for (const json::Node owner : metadata["ownerReferences"])
-      owned_[std::string(owner["uid"].string())].insert(object->key());
+    for (const api::Related group : api::relations_of(*object))
+      related_[group].insert(object->key());
     const api::ObjectRef before = std::exchange(objects_[object->key()], object);
     publish(
         {before ? api::ChangeType::kModified : api::ChangeType::kAdded, version_, before, object});
@@ -66,8 +67,19 @@ class MemoryStore final : public Store, public Membership {
   void list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const override {
     visit(keys_below(join({api::storage_prefix(kind), ns, ns.empty() ? "" : "/"})), visitor);
   }
-  void list_owned_by(std::string_view uid, api::Visitor& visitor) const override {
-    if (const auto found = owned_.find(uid); found != owned_.end()) visit(found->second, visitor);
+  void list_related_keys(api::Related group,
+                         const api::Key* after,
+                         api::KeyVisitor& visitor) const override {
+    const auto found = related_.find(group);
+    if (found == related_.end()) return;
+    const std::string first =
+        after == nullptr ? "" : api::storage_key(*after->kind, after->ns, after->name);
+    for (const std::string& key : std::set(found->second)) {
+      const auto object = objects_.find(key);
+      if (key <= first || object == objects_.end()) continue;
+      const api::Object& each = *object->second;
+      if (!visitor.visit({&each.kind(), std::string(each.ns()), std::string(each.name())})) return;
+    }
   }
   Result<uint64_t> count(const std::string& prefix, const std::string&) const override {
     return uint64_t{keys_below(prefix).size()};
@@ -149,7 +161,7 @@ class MemoryStore final : public Store, public Membership {
   void forget(MembershipWaiter&) override {}
 
   std::map<std::string, api::ObjectRef> objects_;
-  std::map<std::string, std::set<std::string>, std::less<>> owned_;
+  std::map<api::Related, std::set<std::string>> related_;
   std::set<std::string> damaged_;
   mutable Figures figures_;
   uint64_t version_ = 0;

@@ -41,26 +41,28 @@ TEST(Census, FindsFewServicesForAPodAmongManyOfARelease) {
   EXPECT_EQ(services_for(cluster, census, R"({"app":"other"})"), "c ");
 }
 
-TEST(Census, FindsPodsByTheLabelsThatTheyHaveNow) {
+TEST(Relations, FindPodsByTheLabelsThatTheyHaveNow) {
   testing::Cluster cluster(Wall{1});
-  Census census;
   const auto with = [&](const char* selector) {
-    for (const api::Change& change : cluster.take_changes())
-      census.see({change, census});
     std::string names;
-    for (const std::string_view name : census.names_with("d", *api::LabelSelector::parse(selector)))
-      names += join({name, " "});
+    for (const api::Related group : api::by_labels(cluster, api::Relation::kLabelledPod, api::kPod,
+                                                   "d", *api::LabelSelector::parse(selector))) {
+      api::for_each_related_key(cluster, group, nullptr, [&](const api::Key& key) {
+        names += key.name + " ";
+        return true;
+      });
+    }
     return names;
   };
   for (const char* line : {"pod d/b labels=app:web", "pod d/a labels=app:web,part:x",
                            "pod e/c labels=app:web", "pod d/plain labels=x:y"})
     ASSERT_TRUE(testing::put_line(cluster, line));
   EXPECT_EQ(with("app=web"), "a b ");
-  EXPECT_EQ(with("!app"), "plain ");
+  EXPECT_EQ(with("!app"), "a b plain ") << "only candidates";
   ASSERT_TRUE(testing::put_line(cluster, "pod d/b labels=app:other"));
   EXPECT_EQ(with("app=web"), "a ");
   cluster.remove(*cluster.get(api::kPod, "d", "a"));
-  EXPECT_EQ(with("app"), "b ");
+  EXPECT_EQ(with("app in (web,other)"), "b ");
 }
 
 }  // namespace

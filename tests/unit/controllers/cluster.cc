@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/relations.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
 #include "json/merge.h"
@@ -56,17 +57,47 @@ void Cluster::list(const api::Kind& kind, std::string_view ns, api::Visitor& vis
   }
 }
 
-void Cluster::list_owned_by(std::string_view uid, api::Visitor& visitor) const {
+void Cluster::list_after(const api::Kind& kind,
+                         const std::string& after,
+                         api::Visitor& visitor) const {
+  std::map<std::string, api::ObjectRef> later;
   for (const auto& [place, object] : objects_) {
-    if (object->text().find(uid) == std::string_view::npos) continue;
-    json::Tree tree;
-    for (const json::Node reference : object->parse(tree)["metadata"]["ownerReferences"]) {
-      if (reference["uid"].string() != uid) continue;
-      if (&object->kind() == &api::kPod) ++pods_read;
-      if (!show(object, visitor)) return;
-      break;
+    if (&object->kind() == &kind && object->key() > after) later[object->key()] = object;
+  }
+  for (const auto& [key, object] : later) {
+    if (&kind == &api::kPod) ++pods_read;
+    if (!show(object, visitor)) return;
+  }
+}
+
+void Cluster::list_related_keys(api::Related group,
+                                const api::Key* after,
+                                api::KeyVisitor& visitor) const {
+  // As in the store, an object that was unreadable at the start may be in any group of its kind.
+  if (const api::Kind* kind = api::sole_kind_of(api::relation_of(group));
+      kind != nullptr && !unreadable.empty()) {
+    for (const api::ObjectRef& object : all()) {
+      if (&object->kind() == kind && unreadable.contains(std::string(object->name())))
+        visitor.on_unreadable(object->key());
     }
   }
+  const std::string first =
+      after == nullptr ? "" : api::storage_key(*after->kind, after->ns, after->name);
+  for (auto each = related_.upper_bound({group, first});
+       each != related_.end() && each->first.first == group; ++each) {
+    if (unreadable.contains(each->second.name))
+      visitor.on_unreadable(each->first.second);
+    else if (!visitor.visit(each->second))
+      return;
+  }
+}
+
+void Cluster::index(const api::ObjectRef& before, const api::ObjectRef& after) {
+  for (const api::Related group : before ? api::relations_of(*before) : std::vector<api::Related>())
+    related_.erase({group, before->key()});
+  for (const api::Related group : after ? api::relations_of(*after) : std::vector<api::Related>())
+    related_[{group, after->key()}] = {&after->kind(), std::string(after->ns()),
+                                       std::string(after->name())};
 }
 
 std::vector<api::ObjectRef> Cluster::all() const {
@@ -84,6 +115,7 @@ api::ObjectRef Cluster::store(const api::Kind& kind, json::Node object) {
   Result<api::ObjectRef> sealed = api::seal(kind, object, ++version_);
   ASSERT(sealed);
   objects_[place] = *sealed;
+  index(before, *sealed);
   changes_.push_back(
       {before ? api::ChangeType::kModified : api::ChangeType::kAdded, version_, before, *sealed});
   return *sealed;
@@ -102,6 +134,7 @@ void Cluster::remove(const api::Object& object) {
   const Place place{object.kind().plural, std::string(object.ns()), std::string(object.name())};
   const api::ObjectRef before = objects_[place];
   objects_.erase(place);
+  index(before, {});
   changes_.push_back({api::ChangeType::kDeleted, ++version_, before, before});
 }
 

@@ -25,7 +25,12 @@ class Cluster final : public api::State {
                      std::string_view ns,
                      std::string_view name) const override;
   void list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const override;
-  void list_owned_by(std::string_view uid, api::Visitor& visitor) const override;
+  void list_related_keys(api::Related group,
+                         const api::Key* after,
+                         api::KeyVisitor& visitor) const override;
+  void list_after(const api::Kind& kind,
+                  const std::string& after,
+                  api::Visitor& visitor) const override;
   bool lacks(const api::Kind& kind, std::string_view ns, std::string_view name) const override {
     return !unreadable.contains(std::string(name)) && !get(kind, ns, name);
   }
@@ -56,7 +61,10 @@ class Cluster final : public api::State {
   Result<api::ObjectRef> end(const api::Call& call, const api::ObjectRef& stored);
   api::ObjectRef store(const api::Kind& kind, json::Node object);
 
+  void index(const api::ObjectRef& before, const api::ObjectRef& after);
+
   std::map<Place, api::ObjectRef> objects_;
+  std::map<std::pair<api::Related, std::string>, api::Key> related_;  // by group and storage key
   std::vector<api::Change> changes_;
   uint64_t version_ = 100;
   uint64_t uids_ = 0;

@@ -29,9 +29,10 @@ class Watched final : public api::State {
     read += join({"every ", kind.name, " "});
     cluster_.list(kind, ns, visitor);
   }
-  void list_owned_by(std::string_view uid, api::Visitor& visitor) const override {
-    read += join({"those of ", uid, " "});
-    cluster_.list_owned_by(uid, visitor);
+  void list_related_keys(api::Related group,
+                         const api::Key* after,
+                         api::KeyVisitor& visitor) const override {
+    cluster_.list_related_keys(group, after, visitor);
   }
   uint64_t version() const override { return cluster_.version(); }
   mutable std::string read;
@@ -113,9 +114,8 @@ TEST(Claim, ReadsNoPodsOfOthers) {
   const Watched state(cluster);
   const Still ages;
   const Now now{state, cluster.now, ages, census, {}};
-  const std::string uid(cluster.get(api::kReplicaSet, "d", "web")->uid());
   ASSERT_TRUE(kReplicaSetController.plan(now, {&api::kReplicaSet, "d", "web"}));
-  EXPECT_EQ(state.read, join({"web those of ", uid, " alone "}));
+  EXPECT_EQ(state.read, "web web-a ");
 }
 
 }  // namespace

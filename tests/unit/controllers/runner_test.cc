@@ -98,6 +98,17 @@ class RunnerRuns : public ::testing::Test {
   Runner runner_;
 };
 
+TEST_F(RunnerRuns, FindsTheKeysAgainThatItsQueueDropped) {
+  runner_.limit_queue_memory(1);
+  runner_.start();
+  settle();
+  for (int i = 0; i < 1500; ++i)
+    put("replicaset d/web-" + std::to_string(i) + " replicas=1");
+  settle(minutes(5));
+  EXPECT_EQ(count(api::kPod), 1500u);
+  EXPECT_EQ(creates(api::kPod), 1500u);
+}
+
 TEST_F(RunnerRuns, PlansAKeyOnceHoweverOftenItWasWoken) {
   runner_.start();
   for (int i = 0; i < 10; ++i)
@@ -490,6 +501,10 @@ TEST_F(RunnerWithLargeNamespace, AQuotaCountsItsPodsInSlices) {
             R"({"pods":"700","count/pods":"701","configmaps":"1"})");
 
   put("pod d/b labels=app:other");
+  EXPECT_LT(settle_counting_reads(seconds(1)), 20u) << "The sum follows the changes.";
+  EXPECT_EQ(status_of(api::kResourceQuota)["used"]["pods"].string(), "701");
+
+  put(R"(resourcequota d/all spec={"hard":{"pods":"998"}})");
   ASSERT_TRUE(world_.run_until([&] { return cluster_.pods_read >= 128; }, seconds(1)));
   put("pod d/a labels=app:other");  // Its place in the order has been passed.
   EXPECT_LE(settle_counting_reads(seconds(1)), kPodsReadMax);

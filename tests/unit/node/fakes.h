@@ -88,7 +88,6 @@ class FakeCluster final : public api::Client, api::State, port::TurnEnd {
         return;
     }
   }
-  void list_owned_by(std::string_view, api::Visitor&) const override {}
   uint64_t version() const override { return version_; }
 
   bool is_unreachable = false;  // calls wait

@@ -88,7 +88,6 @@ class KubeletAuthTest : public testing::Test,
     return {};
   }
   void list(const api::Kind&, std::string_view, api::Visitor&) const override {}
-  void list_owned_by(std::string_view, api::Visitor&) const override {}
   uint64_t version() const override { return 0; }
   Mono now() const override { return time; }
   Wall wall() const override { return {}; }

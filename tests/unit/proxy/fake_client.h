@@ -67,7 +67,6 @@ class FakeClient final : public api::Client, api::State {
       if (!visitor.visit(object)) return;
     }
   }
-  void list_owned_by(std::string_view, api::Visitor&) const override {}
   uint64_t version() const override { return version_; }
 
   std::map<Key, api::ObjectRef> objects_;

@@ -158,7 +158,6 @@ TEST(Board, ListsServicesOnceForPodsThatAreAlike) {
       return {};
     }
     void list(const api::Kind&, std::string_view, api::Visitor&) const override { ++times; }
-    void list_owned_by(std::string_view, api::Visitor&) const override {}
     uint64_t version() const override { return 1; }
     mutable int times = 0;
   } state;

@@ -102,6 +102,40 @@ TEST_F(SchedulerRuns, BindsByPriorityThenAge) {
             "Normal Scheduled urgent: Successfully assigned d/urgent to n1");
 }
 
+TEST_F(SchedulerRuns, KeepsPriorityAndFairnessBeyondItsWindow) {
+  scheduler_.limit_window_memory(16 << 10);
+  put(api::kNode,
+      R"({"metadata":{"name":"n1"},"status":{"allocatable":{"cpu":"999","pods":"999"}}})");
+  for (int i = 0; i < 500; ++i)
+    put_pod("many-" + std::to_string(i), std::to_string(500 + i) + "m");
+  put_pod("urgent", "1", R"(,"priority":100)");
+  put(api::kPod,
+      R"({"metadata":{"name":"other","namespace":"z"},"spec":{"containers":[{"name":"c"}]}})");
+  scheduler_.start();
+  world_.run_for(seconds(5));
+  const Names order = bound();
+  ASSERT_EQ(order.size(), 502u);
+  EXPECT_EQ(order.front(), "urgent");
+  EXPECT_LT(std::ranges::find(order, "other") - order.begin(), 100);
+}
+
+TEST_F(SchedulerRuns, FindsParkedPodsAgainAndHoldsLittleForThem) {
+  scheduler_.limit_window_memory(16 << 10);
+  put_node("n1", "1");
+  scheduler_.start();
+  settle();
+  const size_t bytes_before = scheduler_.bytes();
+  put_pod("small", "2");
+  for (int i = 0; i < 2000; ++i)
+    put_pod("large-" + std::to_string(i), std::to_string(10 + i));
+  world_.run_for(seconds(20));
+  EXPECT_EQ(bound(), Names{});
+  EXPECT_LT(scheduler_.bytes(), bytes_before + 2000 * 64);
+  put_node("n2", "2");
+  world_.run_for(seconds(20));
+  EXPECT_EQ(bound(), Names{"small"});
+}
+
 TEST_F(SchedulerRuns, CountsAPodThatSomebodyElseBoundFirst) {
   put_node("n1", "1");
   put_pod("a", "1");

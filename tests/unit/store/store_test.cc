@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "api/relations.h"
 #include "tests/unit/store/bench.h"
 
 namespace coracle::store {
@@ -346,7 +347,7 @@ struct Names : api::Visitor {
 TEST_F(StoreTest, DependentsAreFoundByTheirOwnersUid) {
   const auto owned_by = [&](const std::string& uid) {
     Names names;
-    bench.store->list_owned_by(uid, names);
+    api::list_related(*bench.store, api::related(api::Relation::kOwner, {uid}), names);
     return names.names;
   };
   Outcome one, two;

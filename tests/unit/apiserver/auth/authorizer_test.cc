@@ -166,7 +166,7 @@ TEST_F(AuthorizerTest, IndexesReadWhatIsStoredAndSubscribeOnceForTheirLifetime) 
       EXPECT_FALSE(Authorizer(state, own_pods, own_rbac)
                        .decide(user, {"get", "", "secrets", "", "ns", name, "", ""})
                        .allowed);
-    EXPECT_EQ(state.feeds.size(), 3u);
+    EXPECT_EQ(state.feeds.size(), 2u) << "NodePods needs none";
   }
   EXPECT_EQ(state.feeds.size(), 1u);
 }

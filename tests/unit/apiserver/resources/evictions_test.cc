@@ -25,7 +25,6 @@ class OneBudget final : public api::State {
       if (&kind == &api::kPod) visitor.visit(pod);
     }
   }
-  void list_owned_by(std::string_view, api::Visitor&) const override {}
   uint64_t version() const override { return 1; }
   std::vector<api::ObjectRef> budgets;
   std::vector<api::ObjectRef> pods;

@@ -202,6 +202,13 @@ TEST_F(HiddenRowsTest, ALargeDatabaseIsCheckedAtTheStartAndInTheBackground) {
   bench.store.reset();
   ASSERT_NO_FATAL_FAILURE(flip_key(kTableLeaf, 20));
   ASSERT_TRUE(bench.open());
+  EXPECT_FALSE(bench.store->figures().rebuilt) << "a start does not read the table";
+  expect_no_absence("before the table is checked");
+  for (slices = 0; slices < 400 && !has_stopped(); ++slices) {
+    bench.world.run_for(seconds(10));
+    bench.store->vouch("n");
+  }
+  ASSERT_TRUE(bench.open());
   EXPECT_TRUE(bench.store->figures().rebuilt);
   EXPECT_EQ(expect_no_absence("after the repairs"), count);
 }
@@ -280,7 +287,7 @@ TEST(KeyDigestsTest, TakeBoundedMemoryAndStillConfirmEveryKey) {
   const Memtable memtable;
   KeyDigests digests(**reader, memtable);
   ReadSlices slices(world.machine().clock());
-  ASSERT_TRUE(digests.load(slices));
+  ASSERT_TRUE(digests.load(slices, 0));
   EXPECT_LE(digests.bytes(), KeyDigests::kBytesMax);
   for (size_t number = 0; number < kKeys; number += 97) {
     EXPECT_FALSE(digests.confirm_absent(key(2 * number)));

@@ -1,0 +1,297 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "api/relations.h"
+
+#include <algorithm>
+#include <map>
+
+#include "api/pod/claims.h"
+#include "api/selector.h"
+#include "api/skim.h"
+#include "base/search.h"
+#include "base/sort.h"
+
+namespace coracle::api {
+namespace {
+
+constexpr unsigned kHashBits = 48;
+// An object with more labels is a candidate for every selector of its namespace.
+constexpr size_t kIndexedLabelsMax = 24;
+constexpr std::string_view kManyLabels = "*";  // no label has this value
+
+constexpr const Kind* kAdoptedKinds[] = {&kPod, &kReplicaSet, &kControllerRevision,
+                                         &kEndpointSlice};
+constexpr const Kind* kSelectingKinds[] = {
+    &kDeployment, &kReplicaSet, &kReplicationController, &kStatefulSet,
+    &kDaemonSet,  &kJob,        &kPodDisruptionBudget};
+
+using Groups = std::vector<Related>;
+
+// Calls `f` with the text of each element of a JSON array.
+template <class F>
+void for_each_element(std::string_view array, F f) {
+  Skimmer skimmer(array);
+  if (!skimmer.take('[') || skimmer.take(']')) return;
+  do {
+    f(skimmer.take_value());
+  } while (skimmer.take(','));
+}
+
+// The values of a JSON object of labels, which need no escapes.
+std::vector<std::string_view> label_values(std::string_view labels) {
+  std::vector<std::string_view> values;
+  Skimmer skimmer(labels);
+  std::string_view text;
+  for (char before = '{'; skimmer.take(before) && skimmer.take_string(text) && skimmer.take(':') &&
+                          skimmer.take_string(text);
+       before = ',')
+    values.push_back(text);
+  return values;
+}
+
+std::vector<std::string_view> label_values(const Object& object) {
+  return label_values(skim_value(object.text(), {"metadata", "labels"}));
+}
+
+// Only by the values: the labels of a Job's Pod have its name and its UID twice each.
+void add_labels(Relation relation, const Object& object, Groups& groups) {
+  const std::string_view kind = object.kind().name;
+  groups.push_back(related(relation, {kind, object.ns()}));
+  std::vector<std::string_view> values = label_values(object);
+  if (values.size() > kIndexedLabelsMax) values = {kManyLabels};
+  for (const std::string_view value : values)
+    groups.push_back(related(relation, {kind, object.ns(), value}));
+}
+
+void add_owners(const Object& object, Groups& groups) {
+  bool has_controller = false;
+  if (object.has_owners()) {
+    for_each_element(skim_value(object.text(), {"metadata", "ownerReferences"}),
+                     [&](std::string_view owner) {
+                       json::Tree tree;
+                       std::string_view uid = skim(owner, {"uid"});
+                       if (contains(uid, "\\") && tree.parse(owner))
+                         uid = tree.root()["uid"].string();
+                       groups.push_back(related(Relation::kOwner, {uid}));
+                       has_controller = has_controller || contains(owner, "\"controller\":true");
+                     });
+  }
+  if (!has_controller && std::ranges::count(kAdoptedKinds, &object.kind()) > 0)
+    add_labels(Relation::kOrphan, object, groups);
+}
+
+// One value that it demands suffices. The longest is the most likely to be its own.
+void add_selector(const Object& object, Groups& groups) {
+  std::string_view labels = skim_value(object.text(), {"spec", "selector"});
+  if (&object.kind() != &kReplicationController) labels = skim_value(labels, {"matchLabels"});
+  const std::vector<std::string_view> values = label_values(labels);
+  const std::string_view kind = object.kind().name;
+  groups.push_back(
+      values.empty()
+          ? related(Relation::kSelector, {kind, object.ns()})
+          : related(Relation::kSelector,
+                    {kind, object.ns(), std::ranges::max(values, {}, &std::string_view::size)}));
+}
+
+void add_pod(const Object& pod, Groups& groups) {
+  add_labels(Relation::kLabelledPod, pod, groups);
+  if (const std::string_view node = node_of(pod); !node.empty())
+    groups.push_back(related(Relation::kPodOnNode, {node}));
+  const std::string_view rest = pod.after_metadata();
+  if (!pod.deleting() &&
+      (contains(rest, R"("phase":"Succeeded")") || contains(rest, R"("phase":"Failed")")))
+    groups.push_back(related(Relation::kEndedPod));
+  if (contains(rest, "\"claimName\"") || contains(rest, "\"volumeClaimTemplate\"")) {
+    json::Tree tree;
+    for (const json::Node volume : parse_part(pod, {"spec", "volumes"}, tree)) {
+      if (const std::string claim = claim_of(volume, pod.name()); !claim.empty())
+        groups.push_back(related(Relation::kClaimUser, {pod.ns(), claim}));
+    }
+  }
+  if (!contains(rest, "\"resourceClaims\"")) return;
+  for_each_element(skim_value(pod.text(), {"spec", "resourceClaims"}), [&](std::string_view entry) {
+    for (const std::string_view member : {"resourceClaimName", "resourceClaimTemplateName"}) {
+      if (const std::string_view name = skim(entry, {member}); !name.empty())
+        groups.push_back(related(Relation::kDeviceUser, {pod.ns(), name}));
+    }
+  });
+}
+
+void add_claim(const Object& object, Groups& groups) {
+  json::Tree tree;
+  const json::Node claim = object.parse(tree);
+  if (const std::string_view volume = claim["spec"]["volumeName"].string(); !volume.empty())
+    groups.push_back(related(Relation::kClaimOfVolume, {volume}));
+  if (is_bound(claim)) return;
+  groups.push_back(related(Relation::kUnboundClaim));
+  groups.push_back(related(Relation::kUnboundClaim, {storage_class_of(claim)}));
+}
+
+void add_volume(const Object& object, Groups& groups) {
+  json::Tree tree;
+  const json::Node volume = object.parse(tree);
+  const json::Node claim = volume["spec"]["claimRef"];
+  groups.push_back(claim ? related(Relation::kVolumeOfClaim,
+                                   {claim["namespace"].string(), claim["name"].string()})
+                         : related(Relation::kFreeVolume, {storage_class_of(volume)}));
+  for (const json::Node driver :
+       {volume["spec"]["csi"]["driver"], volume["metadata"]["annotations"][kProvisionedBy]}) {
+    if (driver) groups.push_back(related(Relation::kVolumeOfDriver, {driver.string()}));
+  }
+}
+
+void add_attachment(const Object& object, Groups& groups) {
+  json::Tree tree;
+  const json::Node spec = parse_part(object, {"spec"}, tree);
+  groups.push_back(
+      related(Relation::kAttachmentOfVolume, {spec["source"]["persistentVolumeName"].string()}));
+  groups.push_back(related(Relation::kAttachmentOnNode, {spec["nodeName"].string()}));
+}
+
+size_t count_in(const State& state, const Groups& groups, size_t limit) {
+  size_t count = 0;
+  for (const Related group : groups)
+    count += count_related(state, group, limit - count);
+  return count;
+}
+
+}  // namespace
+
+// FNV-1a, so that the order is the same on every run and machine.
+Related related(Relation relation, std::initializer_list<std::string_view> words) {
+  constexpr uint64_t kPrime = 0x100000001B3u;
+  uint64_t hash = 0xCBF29CE484222325u;
+  for (const std::string_view word : words) {
+    for (const char c : word)
+      hash = (hash ^ static_cast<uint8_t>(c)) * kPrime;
+    hash = (hash ^ 0x100) * kPrime;
+  }
+  hash = (hash ^ hash >> kHashBits) & ((uint64_t{1} << kHashBits) - 1);
+  return Related{uint64_t{static_cast<uint8_t>(relation)} << kHashBits | hash};
+}
+
+Relation relation_of(Related group) {
+  return static_cast<Relation>(static_cast<uint64_t>(group) >> kHashBits);
+}
+
+const Kind* sole_kind_of(Relation relation) {
+  if (relation >= Relation::kAttachmentOfVolume) return &kVolumeAttachment;
+  if (relation >= Relation::kVolumeOfClaim) return &kPersistentVolume;
+  if (relation >= Relation::kClaimOfVolume) return &kPersistentVolumeClaim;
+  if (relation >= Relation::kLabelledPod) return &kPod;
+  if (relation == Relation::kAnyQuota) return &kResourceQuota;
+  return relation == Relation::kAccountToken ? &kSecret : nullptr;
+}
+
+bool has_relations_beside_owners(const Kind& kind) {
+  constexpr const Kind* kOthers[] = {&kPersistentVolumeClaim, &kPersistentVolume,
+                                     &kVolumeAttachment, &kResourceQuota, &kSecret};
+  return std::ranges::count(kAdoptedKinds, &kind) + std::ranges::count(kSelectingKinds, &kind) +
+             std::ranges::count(kOthers, &kind) >
+         0;
+}
+
+std::vector<Related> relations_of(const Object& object) {
+  Groups groups;
+  const Kind* kind = &object.kind();
+  add_owners(object, groups);
+  if (kind == &kPod)
+    add_pod(object, groups);
+  else if (kind == &kPersistentVolumeClaim)
+    add_claim(object, groups);
+  else if (kind == &kPersistentVolume)
+    add_volume(object, groups);
+  else if (kind == &kVolumeAttachment)
+    add_attachment(object, groups);
+  else if (kind == &kResourceQuota)
+    groups.push_back(related(Relation::kAnyQuota));
+  else if (kind == &kSecret && contains(object.text(), "kubernetes.io/service-account-token"))
+    groups.push_back(related(Relation::kAccountToken, {object.ns()}));
+  else if (std::ranges::count(kSelectingKinds, kind) > 0)
+    add_selector(object, groups);
+  sort(groups);
+  groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
+  return groups;
+}
+
+// The limit grows until one choice is below it, so no large group is counted to its end.
+std::vector<Related> by_labels(const State& state,
+                               Relation relation,
+                               const Kind& kind,
+                               std::string_view ns,
+                               const LabelSelector& selector) {
+  if (selector.matches_nothing()) return {};
+  std::vector<Groups> choices;
+  for (const std::span<const std::string> values : selector.required_values()) {
+    Groups& groups = choices.emplace_back(1, related(relation, {kind.name, ns, kManyLabels}));
+    for (const std::string& value : values)
+      groups.push_back(related(relation, {kind.name, ns, value}));
+  }
+  if (choices.empty()) return {related(relation, {kind.name, ns})};
+  for (size_t limit = 16; choices.size() > 1; limit *= 8) {
+    for (Groups& groups : choices) {
+      if (count_in(state, groups, limit) < limit) return std::move(groups);
+    }
+  }
+  return std::move(choices.front());
+}
+
+std::vector<Related> selectors_of(const Kind& kind, const Object& object) {
+  Groups groups{related(Relation::kSelector, {kind.name, object.ns()})};
+  for (const std::string_view value : label_values(object))
+    groups.push_back(related(Relation::kSelector, {kind.name, object.ns(), value}));
+  sort(groups);
+  groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
+  return groups;
+}
+
+size_t count_related(const State& state, Related group, size_t limit) {
+  size_t count = 0;
+  if (limit > 0)
+    for_each_related_key(state, group, nullptr, [&](const Key&) { return ++count < limit; });
+  return count;
+}
+
+void list_related(const State& state, Related group, Visitor& visitor) {
+  struct Reader final : KeyVisitor {
+    Reader(const State& from, Visitor& to) : state(from), visitor(to) {}
+    bool visit(const Key& key) override {
+      if (const ObjectRef object = state.get(*key.kind, key.ns, key.name))
+        return visitor.visit(object);
+      if (!state.lacks(*key.kind, key.ns, key.name))
+        on_unreadable(storage_key(*key.kind, key.ns, key.name));
+      return true;
+    }
+    void on_unreadable(std::string_view key) override { visitor.on_unreadable(key); }
+    const State& state;
+    Visitor& visitor;
+  } reader(state, visitor);
+  state.list_related_keys(group, nullptr, reader);
+}
+
+// Good enough for states that hold little.
+void State::list_related_keys(Related group, const Key* after, KeyVisitor& visitor) const {
+  struct Search final : Visitor {
+    Search(Related wanted, KeyVisitor& to) : group(wanted), visitor(to) {}
+    bool visit(const ObjectRef& object) override {
+      if (std::ranges::count(relations_of(*object), group) > 0)
+        found[object->key()] = {&object->kind(), std::string(object->ns()),
+                                std::string(object->name())};
+      return true;
+    }
+    void on_unreadable(std::string_view key) override { visitor.on_unreadable(key); }
+    Related group;
+    KeyVisitor& visitor;
+    std::map<std::string, Key> found;
+  } search(group, visitor);
+  const Kind* sole = sole_kind_of(relation_of(group));
+  for (const Kind* kind : all_kinds()) {
+    if (sole == nullptr || kind == sole) list(*kind, {}, search);
+  }
+  const std::string first =
+      after == nullptr ? "" : storage_key(*after->kind, after->ns, after->name);
+  for (auto each = search.found.upper_bound(first); each != search.found.end(); ++each) {
+    if (!visitor.visit(each->second)) return;
+  }
+}
+
+}  // namespace coracle::api

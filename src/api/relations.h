@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The ways in which objects refer to each other. A server keeps an index of them, so that nobody
+// reads all objects of a kind to find a few.
+//
+// The index holds hashes and leaves out details. It gives candidates, which the reader must check.
+#pragma once
+
+#include <cstdint>
+#include <initializer_list>
+#include <string_view>
+#include <vector>
+
+#include "api/client.h"
+
+namespace coracle::api {
+
+class LabelSelector;
+
+// Each comment names the objects, and the words by which they are found.
+enum class Relation : uint8_t {
+  kOwner,               // any object: the UID of an owner
+  kOrphan,              // an object that others adopt, without a controller: see by_labels()
+  kSelector,            // an object that selects others, but no Service: see selectors_of()
+  kAccountToken,        // a Secret with a ServiceAccount's token: namespace
+  kAnyQuota,            // a ResourceQuota: none
+  kLabelledPod,         // a Pod: see by_labels()
+  kPodOnNode,           // a Pod: node
+  kEndedPod,            // a Pod that has ended and is not being deleted: none
+  kClaimUser,           // a Pod: namespace, PersistentVolumeClaim
+  kDeviceUser,          // a Pod with resourceClaims: namespace, claim or template
+  kClaimOfVolume,       // a PersistentVolumeClaim: its volumeName
+  kUnboundClaim,        // a PersistentVolumeClaim that is not bound: none, or its class
+  kVolumeOfClaim,       // a PersistentVolume: namespace and name of its claimRef
+  kFreeVolume,          // a PersistentVolume without a claimRef: class
+  kVolumeOfDriver,      // a PersistentVolume: its CSI driver or its provisioner
+  kAttachmentOfVolume,  // a VolumeAttachment: PersistentVolume
+  kAttachmentOnNode,    // a VolumeAttachment: node
+};
+
+Related related(Relation relation, std::initializer_list<std::string_view> words = {});
+Relation relation_of(Related group);
+const Kind* sole_kind_of(Relation relation);  // null: objects of several kinds can be in it
+
+bool has_relations_beside_owners(const Kind& kind);
+// Sorted, and each once.
+std::vector<Related> relations_of(const Object& object);
+
+// The groups that together hold all objects of the relation that `selector` matches, and few
+// others. An object can be in several of them. `relation` is kLabelledPod or kOrphan.
+std::vector<Related> by_labels(const State& state,
+                               Relation relation,
+                               const Kind& kind,
+                               std::string_view ns,
+                               const LabelSelector& selector);
+// The groups that together hold all objects of `kind` whose selector matches the object's labels.
+std::vector<Related> selectors_of(const Kind& kind, const Object& object);
+
+size_t count_related(const State& state, Related group, size_t limit);  // stops at `limit`
+
+// `f` takes a Key, and returns false to stop. `after` is the last key of an earlier call, or null.
+template <class F>
+void for_each_related_key(const State& state, Related group, const Key* after, F&& f) {
+  struct Each final : KeyVisitor {
+    explicit Each(F& g) : call(g) {}
+    bool visit(const Key& key) override { return call(key); }
+    F& call;
+  } each(f);
+  state.list_related_keys(group, after, each);
+}
+
+void list_related(const State& state, Related group, Visitor& visitor);
+
+// Calls `f`. If that returns a bool, false means stop.
+template <class F>
+bool goes_on(F& f, const ObjectRef& object) {
+  if constexpr (std::is_void_v<decltype(f(object))>) {
+    f(object);
+    return true;
+  } else {
+    return f(object);
+  }
+}
+
+// Like for_each(), and `f` can stop it.
+template <class F>
+bool for_each_related(const State& state, Related group, F&& f) {
+  struct Each final : Visitor {
+    explicit Each(F& g) : call(g) {}
+    bool visit(const ObjectRef& object) override { return goes_on(call, object); }
+    void on_unreadable(std::string_view) override { is_complete = false; }
+    F& call;
+    bool is_complete = true;
+  } each(f);
+  list_related(state, group, each);
+  return each.is_complete;
+}
+
+}  // namespace coracle::api

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "client/deferred_pods.h"
+
+#include "api/skim.h"
+#include "base/bytes.h"
+#include "base/search.h"
+
+namespace coracle::client {
+namespace {
+
+constexpr size_t kUndecidedMax = 128;
+// More than a node runs and the cluster keeps of ended Pods together, or none would ever go.
+constexpr size_t kHeldMax = 1400;
+
+std::string name_of(std::string_view ns, std::string_view name) {
+  return join({ns, "/", name});
+}
+
+bool has_ended(const api::Object& pod) {
+  const std::string_view phase = api::skim(pod.text(), {"status", "phase"});
+  return phase == "Succeeded" || phase == "Failed";
+}
+
+bool has_started(const api::Object& pod) {
+  return !api::skim(pod.text(), {"status", "startTime"}).empty();
+}
+
+// It may be running, or the scheduler has found room for it.
+bool has_a_place(const api::Object& pod) {
+  return !has_ended(pod) &&
+         (has_started(pod) || contains(pod.after_metadata(), "\"PodScheduled\""));
+}
+
+}  // namespace
+
+bool DeferredPods::defer(const api::Object& pod, size_t held) {
+  if ((names_.empty() && has_room(held, 0)) || has_a_place(pod)) return false;
+  names_.insert(name_of(pod.ns(), pod.name()));
+  return true;
+}
+
+void DeferredPods::on_taken(const api::Object& pod) {
+  const std::string name = name_of(pod.ns(), pod.name());
+  names_.erase(name);
+  if (!has_a_place(pod) && !has_ended(pod))
+    undecided_.insert(name);
+  else
+    undecided_.erase(name);
+}
+
+void DeferredPods::on_gone(const api::Object& pod) {
+  const std::string name = name_of(pod.ns(), pod.name());
+  names_.erase(name);
+  undecided_.erase(name);
+}
+
+void DeferredPods::drop(const api::Key& pod) {
+  names_.erase(name_of(pod.ns, pod.name));
+}
+
+bool DeferredPods::contains(std::string_view ns, std::string_view name) const {
+  return !names_.empty() && names_.contains(name_of(ns, name));
+}
+
+bool DeferredPods::has_room(size_t held, size_t fetching) const {
+  return undecided_.size() + fetching < kUndecidedMax && held + fetching < kHeldMax;
+}
+
+// It goes on after the last name while there is one namespace, whose first Pods are being fetched.
+std::optional<api::Key> DeferredPods::next() {
+  PackedSet::Cursor each = names_.lower_bound(next_namespace_);
+  if (!each) each = names_.lower_bound({});
+  if (!each) return std::nullopt;
+  const std::string ns = each->substr(0, each->find('/'));
+  if (after_.starts_with(ns + "/")) {
+    if (auto later = names_.lower_bound(after_ + '\0'); later && later->starts_with(ns + "/"))
+      each = std::move(later);
+  }
+  after_ = *each;
+  next_namespace_ = ns + static_cast<char>('/' + 1);
+  return api::Key{&api::kPod, ns, each->substr(ns.size() + 1)};
+}
+
+}  // namespace coracle::client

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "daemon/memory/controller_pause.h"
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "daemon/memory/largest_kind.h"
+
+namespace coracle::daemon {
+namespace {
+
+constexpr uint32_t kKillsMin = 2;
+constexpr Duration kPausePerKill = minutes(5);
+constexpr Duration kPoll = seconds(5);
+constexpr Duration kProvenAfter = minutes(10);  // of running; earlier kills then do not count
+
+uint32_t kills_of(const budget::Budget& budget) {
+  return budget.memory_kills != nullptr ? *budget.memory_kills : 0;
+}
+
+}  // namespace
+
+bool ControllerPause::is_due(const budget::Budget& budget) {
+  return kills_of(budget) >= kKillsMin;
+}
+
+ControllerPause::ControllerPause(ServerState& state, ControlPlane& control_plane)
+    : state_(state),
+      control_plane_(control_plane),
+      condition_(
+          control_plane.client(), state.platform.clock(), state.node_name(), "ControllersPaused"),
+      timer_(state.platform.clock().timer(*this)),
+      is_paused_(is_due(state.platform.budget())) {
+  const Mono now = state.platform.clock().now();
+  const uint32_t kills = kills_of(state.platform.budget());
+  if (!is_paused_) {
+    condition_.set({});
+    if (kills > 0) timer_->arm(now + kProvenAfter);
+    return;
+  }
+  const Duration pause = kPausePerKill * std::min<int64_t>(kills - 1, 12);
+  const ObjectCounts counts = count_objects(*state.store);
+  objects_at_start_ = objects_before_ = counts.all;
+  paused_until_ = now + pause;
+  const std::string problem =
+      join({"This server was killed for memory ", std::to_string(kills),
+            " times, so it runs no scheduler and no controllers. The most numerous objects are ",
+            counts.largest,
+            ". Delete those that are not needed, by name or label. They resume once a tenth of all "
+            "objects is gone, or after ",
+            std::to_string(pause.seconds() / 60), " minutes"});
+  LOG(kError, "daemon: the controllers are paused", kv("error", problem));
+  condition_.set(problem);
+  timer_->arm(now + kPoll);
+}
+
+// It waits for the end of the deletions, which another kill would interrupt.
+void ControllerPause::on_alarm(port::Timer&) {
+  if (!is_paused_) {
+    *state_.platform.budget().memory_kills = 0;
+    return;
+  }
+  const Mono now = state_.platform.clock().now();
+  const uint64_t objects = count_objects(*state_.store).all;
+  const bool is_falling = objects < std::exchange(objects_before_, objects);
+  if (!is_falling && (objects <= objects_at_start_ / 10 * 9 || now >= paused_until_))
+    return resume();
+  timer_->arm(now + kPoll);
+}
+
+void ControllerPause::resume() {
+  LOG(kInfo, "daemon: the controllers resume");
+  is_paused_ = false;
+  condition_.set({});
+  control_plane_.resume_controllers();
+  timer_->arm(state_.platform.clock().now() + kProvenAfter);
+}
+
+}  // namespace coracle::daemon

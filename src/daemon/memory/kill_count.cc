@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "daemon/memory/kill_count.h"
+
+#include "base/bytes.h"
+#include "control/health.h"
+#include "node/memory_limit.h"
+#include "port/linux/service/mapped_file.h"
+
+namespace coracle::daemon {
+
+KillCount::KillCount(port::Disk& disk, const std::string& run_directory) {
+  const Result<std::span<char>> memory =
+      port_linux::map_memory_file(run_directory + "/memory-kills", sizeof(Record));
+  const std::optional<uint64_t> oom_kills = node::count_oom_kills(disk);
+  if (!memory || !oom_kills) return;
+  record_ = reinterpret_cast<Record*>(memory->data());
+  const uint32_t boot = crc32c(control::read_boot_id(disk));
+  const bool was_killed =
+      record_->boot == boot && record_->is_running != 0 && record_->oom_kills != *oom_kills;
+  *record_ = {*oom_kills, boot, 1, was_killed ? record_->kills + 1 : 0};
+}
+
+KillCount::~KillCount() {
+  if (record_ != nullptr) record_->is_running = 0;
+}
+
+}  // namespace coracle::daemon

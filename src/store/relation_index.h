@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The keys of the objects in each group of api/relations.h.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "api/client.h"
+#include "base/packed_set.h"
+
+namespace coracle::store {
+
+class RelationIndex {
+ public:
+  // Either may be null. Adding an object twice does no harm.
+  void update(const api::Object* before, const api::Object* after);
+  void list(api::Related group, const api::Key* after, api::KeyVisitor& visitor) const;
+  size_t bytes() const { return entries_.bytes() + long_name_bytes_; }
+
+ private:
+  std::string entry_key(const api::Kind& kind, std::string_view ns, std::string_view name) const;
+  void note_long_name(const api::Object& object, bool is_indexed);
+
+  PackedSet entries_;  // the group, and then the key
+  // A role may have hundreds of owners and a name of several KiB, so its entries have a short one.
+  std::map<std::string, std::string, std::less<>> long_names_;  // by that key
+  size_t long_name_bytes_ = 0;
+};
+
+}  // namespace coracle::store
