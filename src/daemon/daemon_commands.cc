@@ -55,6 +55,7 @@ void save_failure(const Config& config, const Error& error) {
 
 void note_fatal_signal(int signal) {
   api::note_crash();
+  KillCount::note_crash();
   port_linux::end_daemon_log_in_signal_handler(signal);
 }
 

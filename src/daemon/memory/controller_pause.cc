@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/memory/controller_pause.h"
 
+#include "api/quarantine/quarantine.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "daemon/memory/largest_kind.h"
@@ -19,8 +20,11 @@ uint32_t kills_of(const budget::Budget& budget) {
 
 }  // namespace
 
-bool ControllerPause::is_due(const budget::Budget& budget) {
-  return kills_of(budget) >= kKillsMin;
+// If one object was to blame, the quarantine gets its chance first.
+bool ControllerPause::is_due(const ServerState& state) {
+  const uint32_t kills = kills_of(state.platform.budget());
+  return kills > kKillsMin ||
+         (kills == kKillsMin && api::quarantined_objects(*state.store).empty());
 }
 
 ControllerPause::ControllerPause(ServerState& state, ControlPlane& control_plane)
@@ -29,7 +33,7 @@ ControllerPause::ControllerPause(ServerState& state, ControlPlane& control_plane
       condition_(
           control_plane.client(), state.platform.clock(), state.node_name(), "ControllersPaused"),
       timer_(state.platform.clock().timer(*this)),
-      is_paused_(is_due(state.platform.budget())) {
+      is_paused_(is_due(state)) {
   const Mono now = state.platform.clock().now();
   const uint32_t kills = kills_of(state.platform.budget());
   if (!is_paused_) {

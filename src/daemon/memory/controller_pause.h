@@ -5,7 +5,6 @@
 
 #include <memory>
 
-#include "budget/budget.h"
 #include "cluster/report/node_condition.h"
 #include "daemon/server/control_plane.h"
 
@@ -13,7 +12,7 @@ namespace coracle::daemon {
 
 class ControllerPause final : port::Alarm {
  public:
-  static bool is_due(const budget::Budget& budget);
+  static bool is_due(const ServerState& state);
 
   ControllerPause(ServerState& state, ControlPlane& control_plane);
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/memory/kill_count.h"
 
+#include <utility>
+
 #include "base/bytes.h"
 #include "control/health.h"
 #include "node/memory_limit.h"
@@ -21,6 +23,10 @@ KillCount::KillCount(port::Disk& disk, const std::string& run_directory) {
 }
 
 KillCount::~KillCount() {
+  if (record_ != nullptr) std::exchange(record_, nullptr)->is_running = 0;
+}
+
+void KillCount::note_crash() {
   if (record_ != nullptr) record_->is_running = 0;
 }
 

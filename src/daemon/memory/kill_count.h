@@ -17,6 +17,7 @@ class KillCount {
   KillCount(const KillCount&) = delete;
   KillCount& operator=(const KillCount&) = delete;
 
+  static void note_crash();  // async-signal-safe; a crash is no kill
   uint32_t* kills() const { return record_ != nullptr ? &record_->kills : nullptr; }
 
  private:
@@ -26,7 +27,7 @@ class KillCount {
     uint32_t is_running;
     uint32_t kills;
   };
-  Record* record_ = nullptr;
+  static inline Record* record_ = nullptr;
 };
 
 }  // namespace coracle::daemon

@@ -54,7 +54,7 @@ ControlPlane::ControlPlane(ServerState& state)
              state.platform.random(),
              router_options(state)),
       usages_(state.platform.clock(), state.platform.budget().memory, nodes_),
-      is_paused_(ControllerPause::is_due(state.platform.budget())) {
+      is_paused_(ControllerPause::is_due(state)) {
   Platform& platform = state.platform;
   const Config& config = state.options();
   if (config.audit_log_maxsize > 0) {
