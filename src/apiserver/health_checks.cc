@@ -65,8 +65,10 @@ std::optional<HealthReport> report_health(const Health& health,
   for (const auto& [name, value] : parameters) {
     is_verbose = is_verbose || name == "verbose";
     if (name != "exclude" || !check.empty()) continue;
-    for (const std::string_view each : Pieces(value, ','))
-      excluded.push_back(trim(each));
+    for (const std::string_view each : Pieces(value, ',')) {
+      constexpr size_t kExcludedMax = 256;  // There are far fewer checks.
+      if (excluded.size() < kExcludedMax) excluded.push_back(trim(each));
+    }
   }
   HealthReport report{true, {}};
   for (const NamedCheck& each : named_checks(health)) {

@@ -2,6 +2,7 @@
 #include "streams/agent_sessions.h"
 
 #include "base/bytes.h"
+#include "base/pieces.h"
 #include "budget/budget.h"
 
 namespace coracle::streams {
@@ -42,7 +43,7 @@ Result<std::vector<uint16_t>> read_ports(std::string_view query) {
   std::vector<uint16_t> ports;
   for (const auto& [name, value] : http::parse_query(query)) {
     if (name != "port" && name != "ports") continue;
-    for (const std::string_view text : split(value, ',')) {
+    for (const std::string_view text : Pieces(value, ',')) {
       const auto port = parse_unsigned(text);
       if (!port || *port == 0 || *port > UINT16_MAX)
         return fail(Code::kBadRequest, join({"invalid port \"", text, "\""}));

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/pieces.h"
 #include "http/websocket.h"
 
 namespace coracle::streams {
@@ -15,8 +16,10 @@ std::vector<std::string_view> offers(const http::Request& request, std::string_v
   std::vector<std::string_view> all;
   for (const http::Header& header : request.headers) {
     if (header.name != field) continue;
-    for (const std::string_view word : split(header.value, ','))
-      all.push_back(trim(word));
+    for (const std::string_view word : Pieces(header.value, ',')) {
+      constexpr size_t kOffersMax = 256;  // Later ones are ignored.
+      if (all.size() < kOffersMax) all.push_back(trim(word));
+    }
   }
   return all;
 }
