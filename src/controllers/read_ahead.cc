@@ -90,7 +90,8 @@ std::optional<std::vector<Parsed>> ReadAhead::take(std::string_view id) {
   const auto name = [](const Parsed& pod) { return pod.ref->name(); };
   if (!std::ranges::is_sorted(pods, {}, name))
     sort(pods, [](const Parsed& a, const Parsed& b) { return a.ref->name() < b.ref->name(); });
-  pods.erase(std::ranges::unique(pods, {}, name).begin(), pods.end());
+  const auto is_same = [&](const Parsed& a, const Parsed& b) { return name(a) == name(b); };
+  pods.erase(std::unique(pods.begin(), pods.end(), is_same), pods.end());
   return pods;
 }
 
