@@ -27,7 +27,8 @@ def bound(_number, node):
 def labelled(number, _argument):
     """Takes much room in the index of labels."""
     labels = {f"l{each}": f"{number}-{each}" for each in range(24)}
-    return "pods", {"metadata": {"name": f"{number}-" + "x" * 240, "labels": labels}, "spec": {"schedulerName": "none", "containers": [CONTAINER]}}
+    metadata = {"name": f"{number}-" + "x" * 240, "labels": labels}
+    return "pods", {"metadata": metadata, "spec": {"schedulerName": "none", "containers": [CONTAINER]}}
 
 
 def create(server, path, body):

@@ -58,7 +58,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
     def do_GET(self):
-        self.respond(*self.server.cluster.get(self.path))
+        self.respond(*self.server.cluster.get(self.path.partition("?")[0]))
 
     def do_PATCH(self):
         self.respond(*self.server.cluster.patch(json.loads(self.rfile.read(int(self.headers["Content-Length"])))["metadata"]))
