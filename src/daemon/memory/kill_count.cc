@@ -15,19 +15,19 @@ KillCount::KillCount(port::Disk& disk, const std::string& run_directory) {
       port_linux::map_memory_file(run_directory + "/memory-kills", sizeof(Record));
   const std::optional<uint64_t> oom_kills = node::count_oom_kills(disk);
   if (!memory || !oom_kills) return;
-  record_ = reinterpret_cast<Record*>(memory->data());
+  mapped_record = reinterpret_cast<Record*>(memory->data());
   const uint32_t boot = crc32c(control::read_boot_id(disk));
-  const bool was_killed =
-      record_->boot == boot && record_->is_running != 0 && record_->oom_kills != *oom_kills;
-  *record_ = {*oom_kills, boot, 1, was_killed ? record_->kills + 1 : 0};
+  const bool was_killed = mapped_record->boot == boot && mapped_record->is_running != 0 &&
+                          mapped_record->oom_kills != *oom_kills;
+  *mapped_record = {*oom_kills, boot, 1, was_killed ? mapped_record->kills + 1 : 0};
 }
 
 KillCount::~KillCount() {
-  if (record_ != nullptr) std::exchange(record_, nullptr)->is_running = 0;
+  if (mapped_record != nullptr) std::exchange(mapped_record, nullptr)->is_running = 0;
 }
 
 void KillCount::note_crash() {
-  if (record_ != nullptr) record_->is_running = 0;
+  if (mapped_record != nullptr) mapped_record->is_running = 0;
 }
 
 }  // namespace coracle::daemon

@@ -18,7 +18,7 @@ class KillCount {
   KillCount& operator=(const KillCount&) = delete;
 
   static void note_crash();  // async-signal-safe; a crash is no kill
-  uint32_t* kills() const { return record_ != nullptr ? &record_->kills : nullptr; }
+  uint32_t* kills() const { return mapped_record != nullptr ? &mapped_record->kills : nullptr; }
 
  private:
   struct Record {        // in a mapped file; it is no stored format
@@ -27,7 +27,7 @@ class KillCount {
     uint32_t is_running;
     uint32_t kills;
   };
-  static inline Record* record_ = nullptr;
+  static inline Record* mapped_record = nullptr;
 };
 
 }  // namespace coracle::daemon
