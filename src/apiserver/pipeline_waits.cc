@@ -7,6 +7,7 @@
 #include "apiserver/rest/write.h"
 #include "base/limits.h"
 #include "base/tooth.h"
+#include "budget/request_scope.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -109,6 +110,8 @@ void Pipeline::go_on(Exchange& exchange, Result<> outcome) {
 
 void Pipeline::on_outcome(Exchange& exchange, Result<api::Change> outcome) {
   Request& request = exchange.request;
+  std::optional<budget::RequestScope> scope;
+  if (exchange.charges() != nullptr) scope.emplace(parts_.budget.memory, "the answer to a write");
   if (outcome) return answer_write(parts_, exchange, as_spoken(request, outcome->after));
   const Code code = outcome.error().code;
   if (code != Code::kConflict && code != Code::kAlreadyExists)

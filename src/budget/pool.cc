@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "budget/refusals.h"
+#include "budget/request_scope.h"
 
 namespace coracle::budget {
 namespace {
@@ -167,6 +168,7 @@ void Pool::charge(Reservation& reservation, size_t amount, bool as_overdraft) {
                          (share.tier == Tier::kUnauthenticated ? share.used > free_in(share.tier)
                                                                : used > tolerated_in(share.tier));
   if (may_serve || may_evict) schedule();
+  after_charge(*this);
 }
 
 Pool::Overdraft* Pool::overdraft_for(const Reservation& reservation) {

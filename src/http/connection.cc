@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "budget/request_scope.h"
+
 namespace coracle::http {
 namespace {
 
@@ -117,7 +119,18 @@ void Connection::start_cleartext() {
 void Connection::on_plain(std::string_view bytes) {
   if (is_plain() && (plain_bytes_ += bytes.size()) > kPlainRequestBytesMax) return drop();
   last_input_ = clock().now();
+  const budget::RequestScope scope(around_.budget.memory, "reading a request");
   protocol_->receive(bytes);
+}
+
+void Connection::on_turn() {
+  const budget::RequestScope scope(around_.budget.memory, "a connection's turn");
+  protocol_->turn();
+}
+
+void Connection::on_sent() {
+  const budget::RequestScope scope(around_.budget.memory, "continuing an answer");
+  protocol_->sent();
 }
 
 void Connection::stop() {

@@ -108,8 +108,8 @@ class Connection final : public budget::Evictable,
   void on_handshake_input() override;
   void on_open() override;
   void on_plain(std::string_view bytes) override;
-  void on_turn() override { protocol_->turn(); }
-  void on_sent() override { protocol_->sent(); }
+  void on_turn() override;
+  void on_sent() override;
   void on_ended(std::string_view why) override;
   void on_alarm(port::Timer& timer) override;
 

@@ -4,25 +4,24 @@
 // Work that allocates nothing shows in the calls that the linker wraps: nearly every loop over an
 // object compares, copies or measures strings, or walks a JSON list. A build with
 // CORACLE_COUNT_BLOCKS adds each basic block. It needs glibc and 64 bits.
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <cstdlib>
+#include <ctime>
 
 #include <fcntl.h>
-#include <malloc.h>
+#include <sys/epoll.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include "json/tree.h"
+#include "tests/hooks/heap.h"
 
 // The linker and glibc choose these names.
 // NOLINTBEGIN(bugprone-reserved-identifier,readability-identifier-naming)
 extern "C" {
 extern const char __executable_start[], etext[];
-void* __libc_malloc(size_t);
-void* __libc_calloc(size_t, size_t);
-void* __libc_realloc(void*, size_t);
-void __libc_free(void*);
 int __real_memcmp(const void*, const void*, size_t);
 int __real_strncmp(const char*, const char*, size_t);
 void* __real_memcpy(void*, const void*, size_t);
@@ -53,6 +52,8 @@ struct Counters {
   uint64_t samples;
   uint32_t frames[kSamples][kSampleFrames];  // a ring of call stacks, as offsets in the program
   std::atomic<int64_t> peak;                 // of the heap; the test resets it for each case
+  uint64_t longest_turn_ns;                  // of the event loop, in CPU time; likewise
+  uint32_t longest_turn_frames[kSampleFrames];
 };
 
 Counters unshared;
@@ -87,18 +88,24 @@ void add_call(size_t bytes) {
   add_work(kCallWork + bytes / kBytesPerWork);
 }
 
-void* add_block(void* block) {
-  const auto bytes = static_cast<int64_t>(malloc_usable_size(block));
-  add_work(kAllocationWork);
-  const int64_t heap = counters->heap += bytes;
-  if (heap - counters->lowest > counters->rise) counters->rise = heap - counters->lowest;
-  if (heap > counters->peak) counters->peak = heap;
-  return block;
+uint64_t thread_cpu_ns() {
+  timespec now{};
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+  return static_cast<uint64_t>(now.tv_sec) * 1'000'000'000 + static_cast<uint64_t>(now.tv_nsec);
 }
 
-void remove_block(void* block) {
-  const int64_t heap = counters->heap -= static_cast<int64_t>(malloc_usable_size(block));
-  if (heap < counters->lowest) counters->lowest = heap;
+// The time before the first turn is the start, which no other server waits for.
+void end_turn() {
+  static uint64_t began_ns = 0, samples_before = 0;
+  const uint64_t now_ns = thread_cpu_ns();
+  if (began_ns != 0 && now_ns - began_ns > counters->longest_turn_ns) {
+    counters->longest_turn_ns = now_ns - began_ns;
+    const uint64_t samples = std::min<uint64_t>(counters->samples - samples_before, kSamples);
+    std::ranges::copy(counters->frames[(counters->samples - (samples + 1) / 2) % kSamples],
+                      counters->longest_turn_frames);
+  }
+  began_ns = now_ns;
+  samples_before = counters->samples;
 }
 
 [[gnu::constructor]] void share_counters(int, char** arguments, char**) {
@@ -116,26 +123,28 @@ void remove_block(void* block) {
 
 }  // namespace
 
+void coracle::hooks::after_heap_change(int64_t bytes) {
+  const int64_t heap = counters->heap += bytes;
+  if (heap < counters->lowest) counters->lowest = heap;
+  if (bytes <= 0) return;
+  add_work(kAllocationWork);
+  if (heap - counters->lowest > counters->rise) counters->rise = heap - counters->lowest;
+  if (heap > counters->peak) counters->peak = heap;
+}
+
 extern "C" {
 
 void __sanitizer_cov_trace_pc() {
   add_work(1);
 }
 
-// These replace the allocator for the shared libraries too.
-void* malloc(size_t size) noexcept {
-  return add_block(__libc_malloc(size));
-}
-void* calloc(size_t nmemb, size_t size) noexcept {
-  return add_block(__libc_calloc(nmemb, size));
-}
-void* realloc(void* ptr, size_t size) noexcept {
-  remove_block(ptr);
-  return add_block(__libc_realloc(ptr, size));
-}
-void free(void* ptr) noexcept {
-  remove_block(ptr);
-  __libc_free(ptr);
+// libuv calls this between turns.
+[[gnu::visibility("default")]] int epoll_wait(int epfd,
+                                              epoll_event* events,
+                                              int maxevents,
+                                              int timeout) {
+  if (stack_end != nullptr) end_turn();
+  return epoll_pwait(epfd, events, maxevents, timeout, nullptr);
 }
 
 int __wrap_memcmp(const void* a, const void* b, size_t bytes) {

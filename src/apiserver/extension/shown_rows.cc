@@ -4,6 +4,7 @@
 #include "api/crd/custom_kinds.h"
 #include "apiserver/charges.h"
 #include "base/limits.h"
+#include "budget/request_scope.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -30,6 +31,7 @@ ShownRows::~ShownRows() {
 }
 
 void ShownRows::on_turn_end() {
+  const budget::RequestScope scope(parts_.budget.memory, "a slice of a list");
   slice_bytes_ = 0;
   is_reserved_ = false;
   if (response_ != nullptr) response_->hold(held_bytes());
