@@ -52,6 +52,7 @@
 #   make sites-test        WireGuard through NAT, narrow links and failures (CASES="a b": those cases; FAMILY=6: without IPv4)
 #   make laptop-test       repair a site with only a kubeconfig, and open the status page in Chromium
 #   make growth-test       grow each field and request part tenfold, and compare the cost (SEED=n, SAMPLE=n, ONLY=regex, BLOCKS=1)
+#                          NUMBER=n: grow the number of objects up to n instead; FUZZ=n: send n mutated requests instead
 #   make foreign-test      run two agents under upstream's control plane (CASES="a b": those cases)
 #   make damage-test       damage every file of a server's and an agent's data directory in four ways (SEED=n)
 #   make image-test        boot the images of all boards in QEMU: alone, as a cluster, and through an A/B update (CASES="a b")
@@ -192,7 +193,8 @@ GROWTH_RESULTS ?= $(GROWTH_BUILD)/growth-results.jsonl
 growth-test: configure
 	@$(if $(BLOCKS),cmake -S . -B $(GROWTH_BUILD) -G Ninja -DCORACLE_COUNT_BLOCKS=ON > /dev/null,true)
 	@ninja -C $(GROWTH_BUILD) coracle_growth_build
-	@tests/growth/run.sh $(GROWTH_BUILD) --results $(GROWTH_RESULTS) --only '$(ONLY)' $(if $(SEED),--seed $(SEED)) $(if $(SAMPLE),--sample $(SAMPLE))
+	@tests/growth/run.sh $(GROWTH_BUILD) --results $(GROWTH_RESULTS) --only '$(ONLY)' $(if $(SEED),--seed $(SEED)) $(if $(SAMPLE),--sample $(SAMPLE)) \
+	  $(if $(NUMBER),--number $(NUMBER)) $(if $(FUZZ),--fuzz $(FUZZ))
 
 .PHONY: foreign-test
 foreign-test: coracle

@@ -49,6 +49,7 @@ step kill9 "$build/coracle_kill9" --rounds "${KILLS:-100}"
 step mbedtls2 tests/mbedtls/run.sh "$build" 2
 step growth tests/growth/run.sh "$build" --seed "${SEED:-1}" --sample "${GROWTH_SAMPLE:-80}" --bytes 300000
 step growth-full-size tests/growth/run.sh "$build" --only "^($(grep -v '^#' tests/growth/always.txt | paste -sd '|'))\$"
+step request-fuzz tests/growth/run.sh "$build" --seed "${SEED:-1}" --fuzz 100
 step access tests/access/run.sh "$build"
 step budget tools/budget.sh "$build" --untimed
 step package tests/package/run.sh "$build"

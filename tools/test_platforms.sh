@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# test_platforms.sh BUILD [SECONDS]: the part of CI after `make test`: armhf, the sanitizers, an upgrade from the last release, and
-# one seed of the fault test. The unit tests are a sample, which the commit or SEED selects: modules until SECONDS have passed
+# test_platforms.sh BUILD [SECONDS]: the part of CI after `make test`: armhf, the sanitizers, an upgrade from the last release,
+# one seed of the fault test, and a sample of the growth test by number.
+# The unit tests are a sample, which the commit or SEED selects: modules until SECONDS have passed
 # (unit_sample.sh), and in each a tenth of the tests that were slow in `make test` (slow_tests.py).
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
@@ -18,6 +19,9 @@ build_or_exit tools/deps.sh --only g++-arm-linux-gnueabihf qemu-user-static libc
 build_or_exit tools/boot/deps.sh qemu-system-arm
 {
   run_suite chaos tests/chaos/run.sh "$build" 1
+  run_suite numbers tests/growth/run.sh "$build" --seed "$(cksum <<< "$seed" | cut -d" " -f1)" --number 2000 --sample 6
+  run_suite numbers-always tests/growth/run.sh "$build" --number 2000 \
+    --only "^($(grep -v '^#' tests/growth/always_by_number.txt | paste -sd '|'))\$"
   run_suite upgrade env RELEASE=22a0b3ce QUICK_BUILD=1 tests/upgrade/run.sh "$build" a-live-cluster-is-upgraded
 } &
 first=$!
@@ -29,5 +33,5 @@ first=$!
 second=$!
 step sanitize "${sample[@]}" nice tools/sanitize.sh --sample
 for name in armhf-pod armhf-unit; do show_suite $name $second; done
-for name in chaos upgrade; do show_suite $name $first; done
+for name in chaos numbers numbers-always upgrade; do show_suite $name $first; done
 close_steps

@@ -19,6 +19,7 @@ KEPT_BYTES_MAX = 20 << 20  # the watch history, the store's cache and the daemon
 PATIENCE_SECONDS = int(os.environ.get("PATIENCE", "120"))  # It only ends a run that hangs; no verdict depends on speed.
 SAMPLES, SAMPLE_FRAMES = 1024, 12  # as in counters.cc
 PEAK_OFFSET = 40 + SAMPLES * SAMPLE_FRAMES * 4
+TURN_OFFSET = PEAK_OFFSET + 8
 http.client._MAXHEADERS = 10_000  # Each warning is a header.
 
 Answer = collections.namedtuple("Answer", "status text")
@@ -85,6 +86,12 @@ class Daemon:
         struct.pack_into("q", self.counters, PEAK_OFFSET, self.heap())
         return peak
 
+    def take_longest_turn(self, symbols):
+        """The CPU seconds of the event loop's longest turn since the last call, and what it was busy with."""
+        nanoseconds, *stack = struct.unpack_from(f"Q{SAMPLE_FRAMES}I", self.counters, TURN_OFFSET)
+        struct.pack_into("Q", self.counters, TURN_OFFSET, 0)
+        return nanoseconds / 1e9, symbols.busiest([stack])
+
     def is_running(self):
         tasks = read(self.cgroup + "/tasks") or read(self.cgroup + "/cgroup.threads")
         return any(state_of(task) in ("R", "D") for task in tasks.split())
@@ -117,12 +124,26 @@ class Cluster:
         self.connection = None
         self.step = ""  # the last request, for reports
         self.separates_steps = False
+        self.progress = open(WORK + "/progress.log", "w")  # for whoever waits for a long case
         self.resident_watches = 0  # what the agent watches between cases
 
     def start(self):
+        if not self.run_start_script():
+            raise SystemExit("cannot start the cluster:\n" + read(WORK + "/start.log") + read(WORK + "/h1/log")[-2000:])
+        self.attach()
+
+    def restart(self):
+        """Cuts the power of both devices. The counters start at zero."""
+        if not self.run_start_script("--keep-data"):
+            raise Broken("the daemons do not start again: " + read(WORK + "/start.log")[-300:] + read(WORK + "/h1/log")[-300:])
+        self.attach()
+
+    @staticmethod
+    def run_start_script(*options):
         with open(WORK + "/start.log", "w") as log:
-            if subprocess.call([os.path.dirname(__file__) + "/start_cluster.sh"], stdout=log, stderr=log) != 0:
-                raise SystemExit("cannot start the cluster:\n" + read(WORK + "/start.log") + read(WORK + "/h1/log")[-2000:])
+            return subprocess.call([os.path.dirname(__file__) + "/start_cluster.sh", *options], stdout=log, stderr=log) == 0
+
+    def attach(self):
         self.daemons = [Daemon("server", 1), Daemon("agent", 2)]
         self.connection = http.client.HTTPSConnection(SERVER, 6443, timeout=PATIENCE_SECONDS, context=self.tls())
 

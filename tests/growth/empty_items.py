@@ -6,7 +6,7 @@ import examples
 from fields import ITEM, shape_of
 from verdicts import Failed, message_of
 
-VALUES_MAX = 258_000  # docs/limits.md
+VALUES_MAX = 258_000  # docs/bounds.md
 
 
 def has_object_items(subject, field):

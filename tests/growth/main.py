@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Sends each list, map and string of each kind, singly and in pairs, and each part of a request, at one size and at ten times that
-size. A case fails if a daemon dies, if a refusal names no limit, or if counted work or peak memory grows more than 15 times."""
+size. --number grows the number of objects instead, and --fuzz any piece of a request. A case fails if a daemon dies, if a refusal
+names no limit, or if counted work or peak memory grows more than 15 times."""
 import argparse
 import collections
 import itertools
@@ -13,8 +14,10 @@ import sys
 import time
 import zlib
 
+import by_number
 import empty_items
 import objects
+import request_fuzzer
 import request_parts
 from cluster import WORK, Broken, Cluster
 from fields import fields_of, read_kinds
@@ -59,10 +62,20 @@ def object_cases(cluster, kind, options):
         yield case(f"{kind.name} pairs {name}", objects.Subject.check_together, first + second)
 
 
-def all_cases(cluster, options):
+def size_cases(cluster, options):
     cases = {f"request {name}": lambda name=name: request_parts.check_part(cluster, name) for name in request_parts.PARTS}
     for kind in read_kinds(cluster):
         cases.update(object_cases(cluster, kind, options))
+    return cases
+
+
+def all_cases(cluster, options):
+    if options.number:
+        cases = by_number.cases(cluster, read_kinds(cluster), options.number)
+    elif options.fuzz:
+        cases = request_fuzzer.cases(cluster, read_kinds(cluster), options.seed, options.fuzz)
+    else:
+        cases = size_cases(cluster, options)
     return {name: case for name, case in cases.items() if re.search(options.only, name)}
 
 
@@ -83,7 +96,7 @@ def run_case(cluster, case):
     except NotExercised as error:
         return {"result": "not exercised", "why": str(error)}
     except Failed as error:
-        return {"result": "FAILED", "why": str(error)}
+        return {"result": "FAILED", "why": f"{error} (last request: {cluster.step})"}
     except (Broken, OSError) as error:
         why = f"{error} (last request: {cluster.step})"
         start(cluster)
@@ -118,6 +131,8 @@ def parse_options():
     parser.add_argument("--shard", default="1/1", help="I/N: run every Nth case, starting at the Ith")
     parser.add_argument("--only", default="", help="run only the cases whose names match this regular expression")
     parser.add_argument("--bytes", type=int, default=OBJECT_BYTES, help="the size of the large objects")
+    parser.add_argument("--number", type=int, help="grow the number of objects up to this, instead of their size")
+    parser.add_argument("--fuzz", type=int, help="send this many mutated requests instead; the seed chooses them")
     parser.add_argument("--results", help="append the results to this file, and do not repeat the cases that this program has passed there")
     parser.add_argument("--exhaustive", action="store_true", help="treat metadata and Pod specs in each kind as in a Pod")
     return parser.parse_args()
@@ -142,6 +157,7 @@ def main():
         results = {name: earlier[name] for name in names if name in earlier and earlier[name]["result"] != "FAILED"}
         for name in [name for name in names if name not in results]:
             begin = time.monotonic()
+            print(name, file=cluster.progress, flush=True)
             results[name] = run_case(cluster, cases[name])
             if name in earlier and results[name]["result"] != "FAILED":
                 results[name] = {"result": "FAILED", "why": f"flaky: this program failed in an earlier run: {earlier[name]['why']}"}

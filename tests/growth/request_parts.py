@@ -131,7 +131,7 @@ def plain(port, host=SERVER):
 PIPELINED = f"GET {MAPS}/source HTTP/1.1\r\nHost: a\r\n\r\n".encode()
 UNFINISHED = b"GET / HTTP/1.1\r\nA: " + b"a" * 1_000_000
 YAML_START = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: source}\ndata:\n"
-# Each part with the largest size that docs/limits.md allows, and a function of the cluster and a size.
+# Each part with the largest size that docs/bounds.md allows, and a function of the cluster and a size.
 PARTS = {
     "path: name": (1_000_000, lambda c, n: send(c, MAPS + "/" + "a" * n)),
     "path: segments": (500_000, lambda c, n: send(c, MAPS + "/a" * n)),
