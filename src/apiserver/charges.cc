@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/charges.h"
 
+#include <algorithm>
+
 #include "api/certificate_signers.h"
 #include "apiserver/admission/reviewed_object.h"
 #include "apiserver/auth/authenticator.h"
@@ -32,6 +34,15 @@ size_t processing_bytes(std::string_view text) {
   return text.size() * kTextCopies + estimated_values(text) * kNodeBytes;
 }
 
+// A long path or query is copied into names, options and messages.
+size_t target_bytes(const http::Request& http) {
+  constexpr size_t kTargetCopies = 4;
+  const size_t bytes = http.path.size() + http.query.size();
+  if (bytes <= kUncountedBytesMax) return 0;
+  return bytes * kTargetCopies +
+         static_cast<size_t>(std::ranges::count(http.query, '&')) * kNodeBytes;
+}
+
 bool is_stream(const Request& request) {
   return request.foreign || request.connects() || request.subresource == api::Subresource::kLog;
 }
@@ -54,7 +65,7 @@ budget::Owner owner_of(const Parts& parts, const User& user, std::string_view ad
 }
 
 Result<Next> Charges::admit() {
-  if (place_.amount() > 0) return Next::kGoOn;
+  if (place_.amount() > 0) return reserve_for_target();
   const http::Request& http = exchange_.request.http;
   owner_ = owner_of(parts_, exchange_.request.user, http.peer_address);
   if (owner_.tier != budget::Tier::kUnauthenticated) TRY(exchange_.response()->vouch(owner_));
@@ -65,7 +76,16 @@ Result<Next> Charges::admit() {
               : is_heartbeat ? parts_.budget.heartbeats
                              : parts_.budget.writes,
               owner_);
-  return place_.request(1, *this, limits::kRequestWait) ? Next::kGoOn : Next::kDone;
+  return place_.request(1, *this, limits::kRequestWait) ? reserve_for_target() : Next::kDone;
+}
+
+// An unknown client does not wait for more than its share can ever hold.
+Result<Next> Charges::reserve_for_target() {
+  const size_t bytes = target_bytes(exchange_.request.http);
+  if (bytes <= work_.amount()) return Next::kGoOn;
+  if (owner_.tier != budget::Tier::kUnauthenticated) return request(work_, bytes);
+  TRY(work_.take(parts_.budget.memory, owner_, bytes));
+  return Next::kGoOn;
 }
 
 Next Charges::reserve() {
@@ -87,7 +107,7 @@ size_t Charges::work_bytes() const {
     if (const api::ObjectRef stored = parts_.store.get(*asked.kind, asked.ns, asked.name))
       bytes += processing_bytes(stored->text()) * (asked.verb == Verb::kPatch ? 2 : 1);
   }
-  return has_reviewers(parts_) ? 2 * bytes : bytes;
+  return target_bytes(asked.http) + (has_reviewers(parts_) ? 2 * bytes : bytes);
 }
 
 Next Charges::request(budget::Reservation& reservation, size_t bytes) {

@@ -30,6 +30,7 @@ class Charges final : budget::Waiter {
   const budget::Owner& owner() const { return owner_; }
 
  private:
+  Result<Next> reserve_for_target();
   size_t work_bytes() const;
   Next request(budget::Reservation& reservation, size_t bytes);
   void on_granted(budget::Reservation&) override;

@@ -69,8 +69,9 @@ std::vector<Clause> read_accept(std::string_view header) {
   std::vector<Clause> clauses;
   if (trim(header).empty()) header = "*/*";
   for (std::string_view text : Pieces(header, ',')) {
-    constexpr size_t kClausesMax = 256;  // Later ones are ignored.
-    if (clauses.size() == kClausesMax) break;
+    constexpr size_t kClausesMax = 256;
+    // Clients list what they prefer first, and a wildcard last.
+    if (clauses.size() == kClausesMax) clauses.pop_back();
     clauses.push_back(read_clause(text));
   }
   sort(clauses, [](const Clause& a, const Clause& b) { return a.quality > b.quality; });

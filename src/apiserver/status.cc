@@ -55,15 +55,20 @@ bool names_object(Code code) {
   }
 }
 
+// An answer repeats what the client has sent only as far as anyone reads it.
+std::string_view shortened(std::string_view text) {
+  return text.substr(0, size_t{128} * 1024);
+}
+
 void write_coordinates(json::Writer& out, const Request& request, const Error& error) {
   const About here{request.group, request.resource, request.name};
   const About& about = request.about ? *request.about : here;
   if (about.resource.empty()) return;
-  if (!about.name.empty()) out.member("name", std::string_view(about.name));
-  if (!about.group.empty()) out.member("group", std::string_view(about.group));
+  if (!about.name.empty()) out.member("name", shortened(about.name));
+  if (!about.group.empty()) out.member("group", shortened(about.group));
   // Invalid speaks of the kind, everything else of the resource.
   const bool by_kind = error.code == Code::kInvalid && request.kind != nullptr && !request.about;
-  out.member("kind", by_kind ? request.kind->name : std::string_view(about.resource));
+  out.member("kind", by_kind ? request.kind->name : shortened(about.resource));
 }
 
 void write_causes(json::Writer& out, const Error& error) {
@@ -106,7 +111,7 @@ std::string failure_status(const Request& request,
   std::string text;
   json::Writer out(text);
   begin_status(out, continue_token, "Failure");
-  out.member("message", std::string_view(error.message));
+  out.member("message", shortened(error.message));
   out.member("reason", status_reason(error.code));
   const bool coordinates = names_object(error.code);
   if (coordinates || !error.causes.empty() || error.retry_after_s > 0) {

@@ -55,7 +55,7 @@ Refusal Exchange::check_head() {
     return {414, "request line too long: the limit is 1048576"};
   if (method_kind(request_.method) != MethodKind::kServed) return {501, "method not implemented"};
   auto target = parse_target(target_);
-  if (!target) return {400, "malformed request target"};
+  if (!target) return refusal_of_target(target.error());
   request_.path = std::move(target->path);
   request_.query = std::move(target->query);
   if (const Refusal refusal = read_framing(request_.headers, framing_)) return refusal;

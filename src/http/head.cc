@@ -160,4 +160,9 @@ Refusal read_framing(const std::vector<Header>& headers, Framing& out) {
   return {};
 }
 
+Refusal refusal_of_target(const Error& why) {
+  if (why.code != Code::kTooLarge) return {400, "malformed request target"};
+  return {400, "a URL may have at most 1024 path segments and 33000 parameters"};
+}
+
 }  // namespace coracle::http

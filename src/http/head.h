@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/result.h"
 #include "http/message.h"
 
 namespace coracle::http {
@@ -18,6 +19,7 @@ struct Refusal {
   const char* why = "";
   explicit operator bool() const { return status != 0; }
 };
+Refusal refusal_of_target(const Error& why);  // for an error of parse_target()
 
 // Collects the bytes of a head until its empty line; bounded by limits.h.
 class HeadBuffer {

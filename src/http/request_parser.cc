@@ -88,7 +88,7 @@ Refusal RequestParser::read_request_line(std::string_view line) {
     return {505, "unsupported HTTP version; use HTTP/1.1"};
   if (kind == MethodKind::kUnknown) return {501, "method not implemented"};
   auto target = parse_target(origin_form(words[1]));
-  if (!target) return {400, "malformed request target"};
+  if (!target) return refusal_of_target(target.error());
   request_.method = words[0];
   request_.path = std::move(target->path);
   request_.query = std::move(target->query);

@@ -75,7 +75,7 @@ Error bad_target(const char* why) {
 // `path` starts with '/'.
 Result<> check_segments(std::string_view path) {
   if (std::ranges::count(path, '/') > kPathSegmentsMax)
-    return bad_target("over 1024 path segments");
+    return fail(Code::kTooLarge, "the URL has over 1024 path segments");
   const std::vector<std::string_view> segments = split(path.substr(1), '/');
   for (size_t i = 0; i < segments.size(); i++) {
     if (segments[i].empty() && i + 1 < segments.size()) return bad_target("empty path segment");
@@ -142,7 +142,7 @@ Result<Target> parse_target(std::string_view target) {
   if (mark == target.npos) return out;
   out.query = target.substr(mark + 1);
   if (std::ranges::count(out.query, '&') >= kQueryParametersMax)
-    return bad_target("over 33000 query parameters");
+    return fail(Code::kTooLarge, "the URL has over 33000 query parameters");
   for (char c : out.query) {
     const auto byte = static_cast<unsigned char>(c);
     if (byte <= 0x20 || byte >= 0x7f || c == '#') return bad_target("forbidden character in query");

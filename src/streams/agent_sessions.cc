@@ -9,6 +9,7 @@ namespace coracle::streams {
 namespace {
 
 constexpr size_t kSessionBytes = 128 * 1024;
+constexpr size_t kParameterBytes = 64;  // as a word of the command
 
 bool truth(std::string_view text) {
   return !(text == "0" || text == "false" || text == "False");
@@ -58,9 +59,11 @@ class AgentSessions::Open final : SessionOwner {
   Open(AgentSessions& all, http::Response& response) : all_(all), response_(response) {}
   ~Open() { all_.detached_.adopt(std::move(session_)); }
   // Servers ask for all their clients, so the Pod's namespace pays.
-  Result<> reserve(const budget::Owner& owner) {
+  Result<> reserve(const budget::Owner& owner, std::string_view query) {
     TRY(place_.take(all_.budget_.sessions, owner, 1));
-    return memory_.take(all_.budget_.memory, owner, kSessionBytes);
+    const auto parameters = static_cast<size_t>(std::ranges::count(query, '&'));
+    return memory_.take(all_.budget_.memory, owner,
+                        kSessionBytes + query.size() + parameters * kParameterBytes);
   }
   SessionOwner& owner() { return *this; }
   void keep(std::unique_ptr<Session> session) { session_ = std::move(session); }
@@ -92,7 +95,7 @@ Result<> AgentSessions::begin(api::PodStreams& pods,
                               http::Response& response) {
   const std::vector<std::string_view> parts = split(request.path, '/');
   auto open = std::make_unique<Open>(*this, response);
-  TRY(open->reserve(budget::namespace_owner(pod->ns())));
+  TRY(open->reserve(budget::namespace_owner(pod->ns()), request.query));
   const Place place{clock_, pods, std::move(pod), request, response, open->owner()};
   if (parts[1] == "portForward") {
     const std::vector<uint16_t> ports = TRY(read_ports(request.query));
@@ -116,7 +119,7 @@ Result<> AgentSessions::begin_command(CommandRunner& runner,
   if (!is_servers_own_request(request))
     return fail(Code::kForbidden, "commands are run only through the API's resource commands");
   auto open = std::make_unique<Open>(*this, response);
-  TRY(open->reserve(budget::reserved_owner(request.peer.common_name)));
+  TRY(open->reserve(budget::reserved_owner(request.peer.common_name), request.query));
   open->keep(TRY(runner.open(request, node_name, response, open->owner())));
   open_[&response] = std::move(open);
   return {};
