@@ -2,9 +2,13 @@
 #include "api/relations.h"
 
 #include <algorithm>
+#include <bit>
 #include <map>
 
+#include "api/network/address_pool.h"
+#include "api/network/attachments.h"
 #include "api/pod/claims.h"
+#include "api/quantity.h"
 #include "api/selector.h"
 #include "api/skim.h"
 #include "base/search.h"
@@ -94,9 +98,15 @@ void add_selector(const Object& object, Groups& groups) {
 
 void add_pod(const Object& pod, Groups& groups) {
   add_labels(Relation::kLabelledPod, pod, groups);
-  if (const std::string_view node = node_of(pod); !node.empty())
-    groups.push_back(related(Relation::kPodOnNode, {node}));
   const std::string_view rest = pod.after_metadata();
+  if (const std::string_view node = node_of(pod); !node.empty()) {
+    groups.push_back(related(Relation::kPodOnNode, {node}));
+    if (contains(pod.text().substr(0, pod.text().size() - rest.size()), kNetworksAnnotation))
+      groups.push_back(related(Relation::kPodWithNetworks));
+  }
+  if (contains(rest, "\"podIPs\"")) groups.push_back(related(Relation::kPodWithAddress));
+  if (pod.text().size() > kOrdinaryPodBytes)
+    groups.push_back(related(Relation::kLargePod, {pod.ns()}));
   if (!pod.deleting() &&
       (contains(rest, R"("phase":"Succeeded")") || contains(rest, R"("phase":"Failed")")))
     groups.push_back(related(Relation::kEndedPod));
@@ -126,13 +136,34 @@ void add_claim(const Object& object, Groups& groups) {
   groups.push_back(related(Relation::kUnboundClaim, {storage_class_of(claim)}));
 }
 
+// Sizes within a factor of two share a class.
+unsigned size_class(json::Node resources) {
+  const int64_t bytes = quantity_value(resources["storage"].string()).value_or(INT64_MAX);
+  return static_cast<unsigned>(std::bit_width(static_cast<uint64_t>(std::max<int64_t>(bytes, 0))));
+}
+
+Related free_by_size(json::Node object, std::string_view access_mode, unsigned size) {
+  return related(Relation::kFreeVolume,
+                 {storage_class_of(object), object["spec"]["volumeMode"].string("Filesystem"),
+                  access_mode, std::to_string(size)});
+}
+
+// Claims without a selector find it by its size, and others also by its labels.
+void add_free_volume(const Object& object, json::Node volume, Groups& groups) {
+  for (const json::Node mode : volume["spec"]["accessModes"])
+    groups.push_back(free_by_size(volume, mode.string(), size_class(volume["spec"]["capacity"])));
+  add_labels(Relation::kFreeVolume, object, groups);
+}
+
 void add_volume(const Object& object, Groups& groups) {
   json::Tree tree;
   const json::Node volume = object.parse(tree);
   const json::Node claim = volume["spec"]["claimRef"];
-  groups.push_back(claim ? related(Relation::kVolumeOfClaim,
-                                   {claim["namespace"].string(), claim["name"].string()})
-                         : related(Relation::kFreeVolume, {storage_class_of(volume)}));
+  if (claim)
+    groups.push_back(
+        related(Relation::kVolumeOfClaim, {claim["namespace"].string(), claim["name"].string()}));
+  else if (volume["status"]["phase"].string() == "Available" && !object.deleting())
+    add_free_volume(object, volume, groups);
   for (const json::Node driver :
        {volume["spec"]["csi"]["driver"], volume["metadata"]["annotations"][kProvisionedBy]}) {
     if (driver) groups.push_back(related(Relation::kVolumeOfDriver, {driver.string()}));
@@ -145,6 +176,46 @@ void add_attachment(const Object& object, Groups& groups) {
   groups.push_back(
       related(Relation::kAttachmentOfVolume, {spec["source"]["persistentVolumeName"].string()}));
   groups.push_back(related(Relation::kAttachmentOnNode, {spec["nodeName"].string()}));
+}
+
+void add_autoscaler(const Object& scaler, Groups& groups) {
+  const std::string_view target = skim_value(scaler.text(), {"spec", "scaleTargetRef"});
+  const std::string_view version = skim(target, {"apiVersion"});
+  groups.push_back(version == "apps/v1" || version == "v1"
+                       ? related(Relation::kAutoscaler, {scaler.ns(), skim(target, {"name"})})
+                       : related(Relation::kAutoscaler, {scaler.ns()}));
+}
+
+void add_ingress_addresses(const Object& object, Groups& groups) {
+  if (!contains(object.after_metadata(), "\"ingress\"")) return;
+  json::Tree tree;
+  const json::Node service = object.parse(tree);
+  for (const json::Node each : service["status"]["loadBalancer"]["ingress"]) {
+    if (const std::optional<Ip> address = parse_ip(each["ip"].string()))
+      groups.push_back(related(Relation::kIngressHolder, {address->text()}));
+  }
+  for (const Ip& address : pool_addresses(service))
+    groups.push_back(related(Relation::kPoolHolder, {address.text()}));
+}
+
+void add_service(const Object& service, Groups& groups) {
+  add_ingress_addresses(service, groups);
+  if (!may_be_load_balancer(service)) return;
+  groups.push_back(related(Relation::kBalancer));
+  for_each_element(skim_value(service.text(), {"spec", "ports"}), [&](std::string_view port) {
+    groups.push_back(related(Relation::kBalancer, {skim_value(port, {"port"})}));
+  });
+}
+
+Groups selectors_of_values(const Kind& kind,
+                           std::string_view ns,
+                           const std::vector<std::string_view>& values) {
+  Groups groups{related(Relation::kSelector, {kind.name, ns})};
+  for (const std::string_view value : values)
+    groups.push_back(related(Relation::kSelector, {kind.name, ns, value}));
+  sort(groups);
+  groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
+  return groups;
 }
 
 size_t count_in(const State& state, const Groups& groups, size_t limit) {
@@ -178,13 +249,27 @@ const Kind* sole_kind_of(Relation relation) {
   if (relation >= Relation::kVolumeOfClaim) return &kPersistentVolume;
   if (relation >= Relation::kClaimOfVolume) return &kPersistentVolumeClaim;
   if (relation >= Relation::kLabelledPod) return &kPod;
-  if (relation == Relation::kAnyQuota) return &kResourceQuota;
-  return relation == Relation::kAccountToken ? &kSecret : nullptr;
+  constexpr std::pair<Relation, const Kind*> kOthers[] = {
+      {Relation::kAccountToken, &kSecret},
+      {Relation::kAnyQuota, &kResourceQuota},
+      {Relation::kAnyDaemonSet, &kDaemonSet},
+      {Relation::kBudget, &kPodDisruptionBudget},
+      {Relation::kAggregatingRole, &kClusterRole},
+      {Relation::kAutoscaler, &kHorizontalPodAutoscaler},
+      {Relation::kBalancer, &kService},
+      {Relation::kIngressHolder, &kService},
+      {Relation::kPoolHolder, &kService}};
+  for (const auto& [each, kind] : kOthers) {
+    if (each == relation) return kind;
+  }
+  return nullptr;
 }
 
 bool has_relations_beside_owners(const Kind& kind) {
-  constexpr const Kind* kOthers[] = {&kPersistentVolumeClaim, &kPersistentVolume,
-                                     &kVolumeAttachment, &kResourceQuota, &kSecret};
+  constexpr const Kind* kOthers[] = {
+      &kPersistentVolumeClaim,   &kPersistentVolume, &kVolumeAttachment,
+      &kResourceQuota,           &kSecret,           &kClusterRole,
+      &kHorizontalPodAutoscaler, &kService};
   return std::ranges::count(kAdoptedKinds, &kind) + std::ranges::count(kSelectingKinds, &kind) +
              std::ranges::count(kOthers, &kind) >
          0;
@@ -206,8 +291,16 @@ std::vector<Related> relations_of(const Object& object) {
     groups.push_back(related(Relation::kAnyQuota));
   else if (kind == &kSecret && contains(object.text(), "kubernetes.io/service-account-token"))
     groups.push_back(related(Relation::kAccountToken, {object.ns()}));
+  else if (kind == &kClusterRole && contains(object.after_metadata(), "\"aggregationRule\""))
+    groups.push_back(related(Relation::kAggregatingRole));
+  else if (kind == &kHorizontalPodAutoscaler)
+    add_autoscaler(object, groups);
+  else if (kind == &kService)
+    add_service(object, groups);
   else if (std::ranges::count(kSelectingKinds, kind) > 0)
     add_selector(object, groups);
+  if (kind == &kDaemonSet) groups.push_back(related(Relation::kAnyDaemonSet));
+  if (kind == &kPodDisruptionBudget) groups.push_back(related(Relation::kBudget, {object.ns()}));
   sort(groups);
   groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
   return groups;
@@ -236,11 +329,26 @@ std::vector<Related> by_labels(const State& state,
 }
 
 std::vector<Related> selectors_of(const Kind& kind, const Object& object) {
-  Groups groups{related(Relation::kSelector, {kind.name, object.ns()})};
-  for (const std::string_view value : label_values(object))
-    groups.push_back(related(Relation::kSelector, {kind.name, object.ns(), value}));
-  sort(groups);
-  groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
+  return selectors_of_values(kind, object.ns(), label_values(object));
+}
+
+std::vector<Related> selectors_of(const Kind& kind, std::string_view ns, json::Node labels) {
+  std::vector<std::string_view> values;
+  for (const json::Node label : labels)
+    values.push_back(label.string());
+  return selectors_of_values(kind, ns, values);
+}
+
+std::vector<Related> free_volumes_for(const State& state, json::Node claim) {
+  const json::Node spec = claim["spec"];
+  if (const LabelSelector selector = LabelSelector::from_object(spec["selector"]);
+      spec["selector"] && !selector.required_values().empty())
+    return by_labels(state, Relation::kFreeVolume, kPersistentVolume, {}, selector);
+  if (count_related(state, related(Relation::kFreeVolume, {kPersistentVolume.name, {}}), 1) == 0)
+    return {};
+  Groups groups;
+  for (unsigned size = size_class(spec["resources"]["requests"]); size < 64; ++size)
+    groups.push_back(free_by_size(claim, spec["accessModes"].first().string(), size));
   return groups;
 }
 

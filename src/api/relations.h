@@ -16,22 +16,34 @@ namespace coracle::api {
 
 class LabelSelector;
 
+inline constexpr size_t kOrdinaryPodBytes = size_t{64} * 1024;
+
 // Each comment names the objects, and the words by which they are found.
 enum class Relation : uint8_t {
-  kOwner,               // any object: the UID of an owner
-  kOrphan,              // an object that others adopt, without a controller: see by_labels()
-  kSelector,            // an object that selects others, but no Service: see selectors_of()
-  kAccountToken,        // a Secret with a ServiceAccount's token: namespace
-  kAnyQuota,            // a ResourceQuota: none
+  kOwner,            // any object: the UID of an owner
+  kOrphan,           // an object that others adopt, without a controller: see by_labels()
+  kSelector,         // an object that selects others, but no Service: see selectors_of()
+  kAccountToken,     // a Secret with a ServiceAccount's token: namespace
+  kAnyQuota,         // a ResourceQuota: none
+  kAnyDaemonSet,     // a DaemonSet: none
+  kBudget,           // a PodDisruptionBudget: namespace
+  kAggregatingRole,  // a ClusterRole with an aggregationRule: none
+  kAutoscaler,  // an autoscaler: namespace, and its target's name unless that is a custom resource
+  kBalancer,    // a Service of type LoadBalancer: none, or one of its ports
+  kIngressHolder,       // a Service: an address in its status
+  kPoolHolder,          // a Service: such an address that it has from the pool
   kLabelledPod,         // a Pod: see by_labels()
   kPodOnNode,           // a Pod: node
   kEndedPod,            // a Pod that has ended and is not being deleted: none
+  kPodWithAddress,      // a Pod with podIPs: none
+  kLargePod,            // a Pod beyond kOrdinaryPodBytes: namespace
+  kPodWithNetworks,     // a bound Pod that asks for second interfaces: none
   kClaimUser,           // a Pod: namespace, PersistentVolumeClaim
   kDeviceUser,          // a Pod with resourceClaims: namespace, claim or template
   kClaimOfVolume,       // a PersistentVolumeClaim: its volumeName
   kUnboundClaim,        // a PersistentVolumeClaim that is not bound: none, or its class
   kVolumeOfClaim,       // a PersistentVolume: namespace and name of its claimRef
-  kFreeVolume,          // a PersistentVolume without a claimRef: class
+  kFreeVolume,          // an available PersistentVolume without a claimRef: see free_volumes_for()
   kVolumeOfDriver,      // a PersistentVolume: its CSI driver or its provisioner
   kAttachmentOfVolume,  // a VolumeAttachment: PersistentVolume
   kAttachmentOnNode,    // a VolumeAttachment: node
@@ -46,7 +58,7 @@ bool has_relations_beside_owners(const Kind& kind);
 std::vector<Related> relations_of(const Object& object);
 
 // The groups that together hold all objects of the relation that `selector` matches, and few
-// others. An object can be in several of them. `relation` is kLabelledPod or kOrphan.
+// others. An object can be in several of them. `relation` is kLabelledPod, kOrphan or kFreeVolume.
 std::vector<Related> by_labels(const State& state,
                                Relation relation,
                                const Kind& kind,
@@ -54,6 +66,11 @@ std::vector<Related> by_labels(const State& state,
                                const LabelSelector& selector);
 // The groups that together hold all objects of `kind` whose selector matches the object's labels.
 std::vector<Related> selectors_of(const Kind& kind, const Object& object);
+std::vector<Related> selectors_of(const Kind& kind, std::string_view ns, json::Node labels);
+
+// The groups that together hold the free volumes that may fit the claim, those of smaller volumes
+// first.
+std::vector<Related> free_volumes_for(const State& state, json::Node claim);
 
 size_t count_related(const State& state, Related group, size_t limit);  // stops at `limit`
 

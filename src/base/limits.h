@@ -64,7 +64,9 @@ inline constexpr int64_t kPodsPerNodeMax = 64;
 inline constexpr size_t kLogBytesMax = 10 * 1024 * 1024;  // rotated
 inline constexpr size_t kLogFilesMax = 3;
 // Versions of custom resources that one process has ever met; further ones are refused.
-inline constexpr size_t kCustomKindsMax = 1024;
+inline constexpr size_t kAdmittedCustomKindsMax = 1024;
+// Definitions that are written at the same time are admitted without knowing of each other.
+inline constexpr size_t kCustomKindsMax = kAdmittedCustomKindsMax + 256;
 // For each container. The highest value that the pids controller of a 32-bit kernel accepts.
 inline constexpr size_t kPidsPerPodMax = 32'768;
 

@@ -15,6 +15,8 @@ namespace coracle::controllers {
 namespace {
 
 constexpr Duration kPeriod = seconds(15);
+constexpr size_t kNamedRivalsMax = 8;
+constexpr size_t kNearTargetsMax = 256;  // Only workloads whose selectors overlap are so many.
 
 // Of a scale: a LabelSelector, a plain map, or text (custom resources).
 std::optional<api::LabelSelector> read_selector(json::Node selector) {
@@ -141,15 +143,45 @@ std::vector<Parsed> Autoscaling::pods() const {
   return take_selected_pods(now_, scaler_.ref->ns(), *matches);
 }
 
+// The groups of the autoscalers whose targets may select these Pods.
+std::set<api::Related> scalers_near(const api::State& state,
+                                    std::string_view ns,
+                                    const std::vector<Parsed>& pods) {
+  std::set<api::Related> selectors;
+  for (const api::Kind* kind :
+       {&api::kDeployment, &api::kReplicaSet, &api::kStatefulSet, &api::kReplicationController}) {
+    for (const Parsed& pod : pods) {
+      for (const api::Related group : api::selectors_of(*kind, ns, pod.node["metadata"]["labels"]))
+        selectors.insert(group);
+    }
+  }
+  std::set<api::Related> scalers{api::related(api::Relation::kAutoscaler, {ns})};
+  for (const api::Related group : selectors) {
+    api::for_each_related_key(state, group, nullptr, [&](const api::Key& target) {
+      scalers.insert(api::related(api::Relation::kAutoscaler, {ns, target.name}));
+      return scalers.size() < kNearTargetsMax;
+    });
+  }
+  return scalers;
+}
+
 // " d/a d/b": who else would scale by these pods. They would undo what the others do.
 std::string Autoscaling::rivals(const std::vector<Parsed>& pods) const {
-  std::string names;
+  std::set<std::string> found;
+  if (pods.empty()) return {};
   const std::string_view ns = scaler_.ref->ns();
-  api::for_each(now_.state, api::kHorizontalPodAutoscaler, ns, [&](const api::ObjectRef& other) {
-    if (other->deleting() || other->uid() == scaler_.ref->uid()) return;
-    const auto selector = selector_of_target(now_.state, *other);
-    if (selector && selects_any(*selector, pods)) names += join({" ", ns, "/", other->name()});
-  });
+  for (const api::Related group : scalers_near(now_.state, ns, pods)) {
+    api::for_each_related(now_.state, group, [&](const api::ObjectRef& other) {
+      if (found.size() == kNamedRivalsMax) return false;
+      if (other->deleting() || other->uid() == scaler_.ref->uid() || other->ns() != ns) return true;
+      const auto selector = selector_of_target(now_.state, *other);
+      if (selector && selects_any(*selector, pods)) found.emplace(other->name());
+      return true;
+    });
+  }
+  std::string names;
+  for (const std::string& name : found)
+    names += join({" ", ns, "/", name});
   return names;
 }
 

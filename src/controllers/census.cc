@@ -68,10 +68,21 @@ void Census::see_node(const api::Change& change) {
   const std::string name(change.after->name());
   Node node = read_after(change);
   node.placement = placement_of(*change.after);
-  if (node.exists)
-    nodes_[name] = std::move(node);
-  else
-    nodes_.erase(name);
+  const Node before = std::exchange(nodes_[name], node);
+  if (node.exists) count_node(node, true);
+  if (before.exists) count_node(before, false);
+  if ((node.not_ready_evicts && !before.not_ready_evicts) ||
+      (node.unreachable_evicts && !before.unreachable_evicts))
+    zones_[node.zone].last_tainted = name;
+  if (!node.exists) nodes_.erase(name);
+}
+
+void Census::count_node(const Node& node, bool is_added) {
+  const auto change = [is_added](size_t& count) { is_added ? ++count : --count; };
+  Zone& zone = zones_[node.zone];
+  change(node.ready ? zone.ready : zone.not_ready);
+  if (node.ready) change(ready_nodes_);
+  if (zone.ready + zone.not_ready == 0) zones_.erase(node.zone);
 }
 
 Census::Node Census::read_before(const api::Change& change) {

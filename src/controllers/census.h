@@ -41,6 +41,12 @@ class Census {
       return std::string_view(zone).substr(zone.find('/') + 1);
     }
   };
+  struct Zone {
+    size_t ready = 0;
+    size_t not_ready = 0;
+    std::string last_tainted;  // the Node that last got a not-ready or unreachable NoExecute taint
+  };
+  using Zones = std::map<std::string, Zone, std::less<>>;
   using Nodes = std::map<std::string, Node, std::less<>>;
 
   // Where there was or is none, one that does not exist.
@@ -49,6 +55,8 @@ class Census {
   void see(const News& change);
   void clear() { *this = {}; }
   const Nodes& nodes() const { return nodes_; }
+  const Zones& zones() const { return zones_; }
+  bool has_ready_node() const { return ready_nodes_ > 0; }
   size_t ended_pods() const { return ended_; }                 // at most so many have
   size_t ended_excess_bytes() const { return ended_excess_; }  // of these Pods
   size_t pod_count() const { return pod_count_; }
@@ -61,10 +69,13 @@ class Census {
  private:
   static Node read(const api::Object& node);
   void see_node(const api::Change& change);
+  void count_node(const Node& node, bool is_added);
   void see_pod(const News& change);
   void see_service(const api::Change& change);
 
   Nodes nodes_;
+  Zones zones_;
+  size_t ready_nodes_ = 0;
   // Names of Services behind the hash of their namespace and one label that they select.
   std::set<std::pair<size_t, std::string>> selecting_;
   size_t pod_count_ = 0;

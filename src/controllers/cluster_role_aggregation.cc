@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <set>
 
+#include "api/relations.h"
 #include "api/selector.h"
 #include "api/skim.h"
 #include "base/bytes.h"
-#include "base/search.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
 #include "controllers/rows.h"
@@ -85,10 +85,7 @@ Result<api::Plan> plan(const Now& now, const api::Key& key) {
 }
 
 void add_aggregated_roles(const api::State& state, Keys& keys) {
-  api::for_each(state, api::kClusterRole, {}, [&keys](const api::ObjectRef& role) {
-    if (contains(role->after_metadata(), "\"aggregationRule\""))
-      keys.insert({&api::kClusterRole, {}, std::string(role->name())});
-  });
+  keys.insert_group(state, api::related(api::Relation::kAggregatingRole));
 }
 
 void wake(const News&, const api::State& state, Keys& keys) {

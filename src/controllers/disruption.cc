@@ -256,11 +256,7 @@ void wake_for_owner(const News& change, const api::State& state, Keys& keys) {
         parse_head(*change.after, tree)["metadata"]["generation"].integer())
       return;
   }
-  api::for_each(
-      state, api::kPodDisruptionBudget, change.after->ns(), [&](const api::ObjectRef& budget) {
-        keys.insert(
-            {&api::kPodDisruptionBudget, std::string(budget->ns()), std::string(budget->name())});
-      });
+  keys.insert_group(state, api::related(api::Relation::kBudget, {change.after->ns()}));
 }
 
 constexpr Watch kWatches[] = {

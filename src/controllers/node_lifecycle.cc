@@ -209,8 +209,10 @@ Result<api::Plan> plan_node(const Now& now, const api::Key& key) {
   std::string& after = now.memories != nullptr ? now.memories->of(key).last_node : unsaved;
   const bool is_continued = !after.empty();
   size_t planned = 0;
-  for (const auto& [name, node] : now.census.nodes()) {
-    if (!node.exists || node.ready || name <= after) continue;
+  const Census::Nodes& nodes = now.census.nodes();
+  for (auto each = nodes.upper_bound(after); each != nodes.end(); ++each) {
+    const auto& [name, node] = *each;
+    if (node.ready) continue;
     if (all.calls.size() >= kCallsMax || planned++ == kNodesPerPlan) {
       look_again(all, kSweepPause);
       return all;

@@ -47,9 +47,7 @@ Result<api::Plan> plan_ttl(const Now& now, const api::Key& key) {
   const api::ObjectRef node = now.state.get(api::kNode, {}, key.name);
   if (!node) return tell_removed(key.name);
   if (node->deleting()) return plan;
-  const auto& known = now.census.nodes();
-  const int64_t nodes = std::count_if(known.begin(), known.end(),
-                                      [](const auto& each) { return each.second.exists; });
+  const auto nodes = static_cast<int64_t>(now.census.nodes().size());
   const Step* wanted = nullptr;
   for (const Step& step : kSteps) {
     if (nodes < step.least || nodes > step.most) continue;

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "controllers/node_zones.h"
 
-#include <algorithm>
-#include <map>
-
 #include "base/bytes.h"
 #include "controllers/census.h"
 
@@ -16,33 +13,20 @@ constexpr Duration kBetweenNodesDisrupted = seconds(100);  // --secondary-node-e
 constexpr size_t kLargeZone = 50;                          // --large-cluster-size-threshold
 constexpr size_t kUnhealthyPercent = 55;                   // --unhealthy-zone-threshold
 
-struct Zone {
-  size_t ready = 0;
-  size_t not_ready = 0;
-  std::optional<Duration> last;  // since a node of it was given an evicting taint
+bool is_partly_disrupted(const Census::Zone& zone) {
+  return zone.ready > 0 && zone.not_ready > 2 &&
+         zone.not_ready * 100 >= kUnhealthyPercent * (zone.ready + zone.not_ready);
+}
 
-  bool is_cut_off() const { return ready == 0 && not_ready > 0; }
-  bool is_disrupted() const {
-    return not_ready > 2 && not_ready * 100 >= kUnhealthyPercent * (ready + not_ready);
-  }
-};
-
-std::map<std::string, Zone> count_zones(const Now& now) {
-  std::map<std::string, Zone> zones;
-  for (const auto& each : now.census.nodes()) {
-    const auto& node = each.second;
-    if (!node.exists) continue;
-    Zone& zone = zones[node.zone];
-    ++(node.ready ? zone.ready : zone.not_ready);
-    const auto note = [&](bool evicts, std::string_view key) {
-      if (!evicts) return;
-      const Duration since = now.ages.since_taint(each.first, key);
-      if (!zone.last || since < *zone.last) zone.last = since;
-    };
-    note(node.not_ready_evicts, "node.kubernetes.io/not-ready");
-    note(node.unreachable_evicts, "node.kubernetes.io/unreachable");
-  }
-  return zones;
+// Since a node of the zone was given an evicting taint that it still has.
+std::optional<Duration> since_last_taint(const Now& now, const Census::Zone& zone) {
+  const auto node = now.census.nodes().find(zone.last_tainted);
+  if (node == now.census.nodes().end()) return std::nullopt;
+  if (node->second.unreachable_evicts)
+    return now.ages.since_taint(node->first, "node.kubernetes.io/unreachable");
+  if (node->second.not_ready_evicts)
+    return now.ages.since_taint(node->first, "node.kubernetes.io/not-ready");
+  return std::nullopt;
 }
 
 }  // namespace
@@ -54,19 +38,18 @@ EvictionTurn eviction_turn(const Now& now, const Parsed& node, Duration silent, 
     const Duration left = seconds(static_cast<int64_t>(*given)) - silent;
     if (left.ns > 0) return {EvictionRule::kWait, left};
   }
-  const std::map<std::string, Zone> zones = count_zones(now);
-  const bool all_cut_off =
-      std::ranges::all_of(zones, [](const auto& entry) { return entry.second.is_cut_off(); });
-  if (all_cut_off) return {EvictionRule::kClear, {}};
+  if (!now.census.has_ready_node()) return {EvictionRule::kClear, {}};
+  const Census::Zones& zones = now.census.zones();
   const auto found = zones.find(zone_of(node.node));
   if (found == zones.end()) return {};
-  const Zone& zone = found->second;
+  const Census::Zone& zone = found->second;
   Duration between = kBetweenNodes;
-  if (!zone.is_cut_off() && zone.is_disrupted()) {
+  if (is_partly_disrupted(zone)) {
     if (zone.ready + zone.not_ready <= kLargeZone) return {EvictionRule::kStop, {}};
     between = kBetweenNodesDisrupted;
   }
-  if (zone.last && *zone.last < between) return {EvictionRule::kWait, between - *zone.last};
+  if (const std::optional<Duration> since = since_last_taint(now, zone); since && *since < between)
+    return {EvictionRule::kWait, between - *since};
 
   // Nodes that fail together are planned before the taint of the first one is stored.
   if (now.memories == nullptr) return {};

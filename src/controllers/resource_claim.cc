@@ -210,7 +210,8 @@ void wake_claim_and_pods(const News& change, const api::State& state, Keys& keys
     wake_pods_naming(change, state, keys);
 }
 
-void wake_default_class(const News&, const api::State&, Keys& keys) {
+void wake_default_class(const News& change, const api::State&, Keys& keys) {
+  if (!contains(change.after->text(), api::kDeviceDriver)) return;
   keys.insert({&api::kDeviceClass, {}, std::string(api::kDeviceDriver)});
 }
 

@@ -39,6 +39,8 @@ constexpr uint64_t kFreeReadsPerCall = 8;
 constexpr Duration kRestMax = seconds(30);
 constexpr size_t kMemoriesMax = 2048;
 constexpr Duration kRetryDelayMax = seconds(60);
+constexpr Duration kPausePerRetry = milliseconds(50);
+constexpr Duration kRetryPassDelayMax = minutes(60);
 constexpr Backoff kRetryBackoff(milliseconds(10), kRetryDelayMax);
 
 constexpr uint32_t kPlanBounds[] = {1, 10, 100, 1000};
@@ -558,15 +560,32 @@ void Runner::finish(Run run) {
 
 void Runner::retry(const Task& task, std::optional<Refusal> refusal, bool may_succeed_soon) {
   queue_retries.add({task.controller->name});
-  if (failures_.bytes() > queue_bytes_max_ / 4 && !failures_.contains(task))
-    return delay(task, kRetryDelayMax);
+  if (failures_.bytes() > queue_bytes_max_ / 4 && !failures_.contains(task)) {
+    // So many have failed that one later pass retries them, or they would keep the server busy.
+    const Mono now = clock_.now();
+    std::optional<Mono>& at = loads_[task.controller].retry_pass_at;
+    at = std::clamp(at.value_or(now) + kPausePerRetry, now + kRetryDelayMax,
+                    now + kRetryPassDelayMax);
+    return set_timer();
+  }
   const uint32_t times = failures_.add(task, std::move(refusal));
   delay(task, may_succeed_soon ? kRetryBackoff.after(times) : kRetryDelayMax);
 }
 
-// Short delays always fit, because they end soon.
+void Runner::start_retry_passes(Mono until) {
+  for (auto& [controller, load] : loads_) {
+    if (!load.retry_pass_at || *load.retry_pass_at > until) continue;
+    load.retry_pass_at.reset();
+    rescan_.request(*controller, clock_.now());
+    clock_.at_turn_end(*this);
+  }
+}
+
+// Some delays always fit: short ones end soon, those of Nodes tell when one has failed, and those
+// of failures are bounded already. A pass for each of these would never end.
 void Runner::delay(const Task& task, Duration by) {
-  if (by > seconds(1) && delayed_.bytes() > queue_bytes_max_ / 2)
+  if (by > seconds(1) && task.key.kind != &api::kNode && !failures_.contains(task) &&
+      delayed_.bytes() > queue_bytes_max_ / 2)
     rescan_.request(*task.controller, clock_.now() + by);
   else
     delayed_.add(task, clock_.now() + by);
@@ -578,6 +597,9 @@ void Runner::set_timer() {
   std::optional<Mono> at = delayed_.earliest();
   if (const std::optional<Mono> rescan = rescan_.due_at(); rescan && *rescan > clock_.now())
     at = std::min(at.value_or(*rescan), *rescan);
+  for (const auto& [controller, load] : loads_) {
+    if (load.retry_pass_at) at = std::min(at.value_or(*load.retry_pass_at), *load.retry_pass_at);
+  }
   if (at)
     timer_->arm(*at);
   else
@@ -590,6 +612,7 @@ void Runner::on_alarm(port::Timer&) {
     if (!task) break;
     enqueue(std::move(*task));
   }
+  start_retry_passes(clock_.now());
   if (rescan_.due_at()) clock_.at_turn_end(*this);
   set_timer();
 }

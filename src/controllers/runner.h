@@ -62,6 +62,9 @@ class Runner final : api::Informed,
   void allocate_from(const api::AddressPool& pool) { pool_ = &pool; }
   // For the objects that one plan holds at once.
   void limit_plan_memory(size_t bytes) { plan_bytes_max_ = bytes; }
+  void retry_now() {
+    start_retry_passes(Mono{INT64_MAX});
+  }  // What has made very many tasks fail has ended.
   // For the keys that wait. Beyond it, keys are dropped and found again by a Rescan.
   void limit_queue_memory(size_t bytes) { queue_bytes_max_ = bytes; }
   size_t queue_bytes() const;
@@ -92,7 +95,8 @@ class Runner final : api::Informed,
     ReadAhead pods;
     bool woken = false;
   };
-  struct Load {  // of one controller
+  struct Load {                         // of one controller
+    std::optional<Mono> retry_pass_at;  // for the tasks that failed while failures_ was full
     bool is_full() const;
     size_t calls = 0;      // without an answer
     size_t bytes = 0;      // of its plans that are being applied
@@ -132,6 +136,7 @@ class Runner final : api::Informed,
   void finish(Run run);
   void retry(const Task& task, std::optional<Refusal> refusal, bool may_succeed_soon = true);
   void delay(const Task& task, Duration by);
+  void start_retry_passes(Mono until);
   void set_timer();
   void record(const Controller& controller, const api::Note& note, std::string_view detail = {});
 
@@ -166,6 +171,7 @@ class Runner final : api::Informed,
   Signer* signer_ = nullptr;
   port::Disk* disk_ = nullptr;
   size_t plan_bytes_max_ = SIZE_MAX;
+
   size_t queue_bytes_max_ = SIZE_MAX;
   uint64_t next_token_ = 1;
   size_t overdue_ = 0;          // calls of the time before stop() whose outcome is not known yet

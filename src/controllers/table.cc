@@ -61,15 +61,16 @@ std::span<const Controller* const> all_controllers() {
   return kControllers;
 }
 
+constexpr size_t kFewKeys = 32;
+
 void Keys::insert_group(const api::State& state, api::Related members, const api::Kind* kind) {
-  constexpr size_t kFew = 128;
   const KeyGroup group{members, kind};
   std::vector<api::Key> few;
   api::for_each_related_key(state, members, nullptr, [&few](const api::Key& key) {
     few.push_back(key);
-    return few.size() <= kFew;
+    return few.size() <= kFewKeys;
   });
-  if (few.size() > kFew) return large_groups.push_back(group);
+  if (few.size() > kFewKeys) return large_groups.push_back(group);
   for (api::Key& key : few) {
     if (group.includes(key)) insert(std::move(key));
   }
@@ -105,6 +106,11 @@ void wake_selectors_of(const api::Kind& kind,
                        const api::State& state,
                        Keys& keys) {
   for (const api::Related group : api::selectors_of(kind, object)) {
+    // Their plans find out whether they select it, and many changes share one such pass.
+    if (api::count_related(state, group, kFewKeys + 1) > kFewKeys) {
+      keys.large_groups.push_back({group, &kind});
+      continue;
+    }
     api::for_each_related(state, group, [&](const api::ObjectRef& each) {
       json::Tree tree;
       const json::Node selector = api::parse_part(*each, {"spec", "selector"}, tree);

@@ -221,9 +221,8 @@ void Scheduler::fail(const Attempt& attempt, const Choice& choice) {
     verdict.message += " preemption: not eligible due to a terminating pod on the nominated node.";
   } else {
     preemption_attempts.add();
-    const std::vector<Budget> budgets = read_budgets(client_.state());
-    const Preemption preemption =
-        find_victims(board_, attempt.shape, choice, budgets, static_cast<size_t>(next_token_));
+    const Preemption preemption = find_victims(board_, attempt.shape, choice, client_.state(),
+                                               static_cast<size_t>(next_token_));
     verdict.node = preemption.node;
     if (preemption.node.empty()) {
       dismiss(attempt.name);

@@ -2,8 +2,10 @@
 #include "scheduler/preempt.h"
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 
+#include "api/relations.h"
 #include "base/bytes.h"
 #include "base/sort.h"
 
@@ -35,12 +37,14 @@ struct Candidate {
   const std::string& started() const { return victims.front()->started; }
 };
 
+using Spent = std::map<std::string, int64_t>;  // disruptions, by the key of their budget
+
 class Search {
  public:
-  Search(Board& board, const Shape& pod, std::span<const Budget> budgets)
+  Search(Board& board, const Shape& pod, const api::State& state)
       : board_(board),
         pod_(pod),
-        budgets_(budgets),
+        state_(state),
         devices_(board, pod) {}
 
   // False: why() says what keeps the pod off this node.
@@ -78,11 +82,9 @@ class Search {
     sort(lower, is_more_important);
     std::vector<const Placed*> violating;
     std::vector<const Placed*> others;
-    std::vector<int64_t> left;
-    for (const Budget& budget : budgets_)
-      left.push_back(budget.allowed);
+    Spent spent;
     for (const Placed* pod : lower)
-      (spends_too_much(*pod, left) ? violating : others).push_back(pod);
+      (spends_too_much(*pod, spent) ? violating : others).push_back(pod);
     out.node = &node;
     for (const Placed* pod : violating)
       out.violations += reprieve(node, *pod, out) ? 0 : 1;
@@ -91,16 +93,21 @@ class Search {
     sort(out.victims, is_more_important);
   }
 
-  bool spends_too_much(const Placed& pod, std::vector<int64_t>& left) const {
+  bool spends_too_much(const Placed& pod, Spent& spent) const {
+    if (!pod.shape->labels) return false;
     bool violates = false;
-    for (size_t i = 0; i < budgets_.size(); ++i) {
-      const Budget& budget = budgets_[i];
-      if (budget.ns != pod.name.ns || !pod.shape->labels ||
-          !budget.selector.matches(pod.shape->labels))
-        continue;
-      if (std::ranges::find(budget.disrupted, pod.name.name) != budget.disrupted.end()) continue;
-      violates = --left[i] < 0 || violates;
-    }
+    const auto spend = [&](const api::ObjectRef& object) {
+      json::Tree tree;
+      const json::Node budget = object->parse(tree);
+      if (object->ns() != pod.name.ns || budget["status"]["disruptedPods"][pod.name.name] ||
+          !api::LabelSelector::from_object(budget["spec"]["selector"]).matches(pod.shape->labels))
+        return;
+      if (++spent[std::string(object->key())] > budget["status"]["disruptionsAllowed"].integer())
+        violates = true;
+    };
+    for (const api::Related group :
+         api::selectors_of(api::kPodDisruptionBudget, pod.name.ns, pod.shape->labels))
+      api::for_each_related(state_, group, spend);
     return violates;
   }
 
@@ -114,7 +121,7 @@ class Search {
 
   Board& board_;
   const Shape& pod_;
-  std::span<const Budget> budgets_;
+  const api::State& state_;
   const PodDevices devices_;
   Refused refused_;
 };
@@ -126,29 +133,8 @@ bool is_better(const Candidate& a, const Candidate& b) {
 
 }  // namespace
 
-std::vector<Budget> read_budgets(const api::State& state) {
-  std::vector<Budget> budgets;
-  const api::Kind* kind = api::find_kind("policy", "v1", "poddisruptionbudgets");
-  if (kind == nullptr) return budgets;
-  api::for_each(state, *kind, {}, [&](const api::ObjectRef& object) {
-    json::Tree tree;
-    const json::Node budget = object->parse(tree);
-    Budget out{std::string(object->ns()),
-               api::LabelSelector::from_object(budget["spec"]["selector"]),
-               budget["status"]["disruptionsAllowed"].integer(),
-               {}};
-    for (const json::Node pod : budget["status"]["disruptedPods"])
-      out.disrupted.emplace_back(pod.key());
-    budgets.push_back(std::move(out));
-  });
-  return budgets;
-}
-
-Preemption find_victims(Board& board,
-                        const Shape& pod,
-                        const Choice& choice,
-                        std::span<const Budget> budgets,
-                        size_t start) {
+Preemption find_victims(
+    Board& board, const Shape& pod, const Choice& choice, const api::State& state, size_t start) {
   if (!pod.needs.preempts)
     return {"", {}, "preemption: not eligible due to preemptionPolicy=Never."};
   const size_t all = board.nodes().size();
@@ -156,7 +142,7 @@ Preemption find_victims(Board& board,
   reasons.nodes = all;
   if (all > choice.worth_trying.size())
     reasons.add({"Preemption is not helpful for scheduling"}, all - choice.worth_trying.size());
-  Search search(board, pod, budgets);
+  Search search(board, pod, state);
   std::vector<Candidate> candidates;
   const std::vector<const BoardNode*>& nodes = choice.worth_trying;
   for (size_t i = 0; i < nodes.size() && candidates.size() < kEnough; ++i) {

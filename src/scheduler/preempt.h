@@ -12,14 +12,6 @@
 namespace coracle::scheduler {
 
 // A PodDisruptionBudget as far as it matters here.
-struct Budget {
-  std::string ns;
-  api::LabelSelector selector;
-  int64_t allowed = 0;                 // status.disruptionsAllowed
-  std::vector<std::string> disrupted;  // status.disruptedPods: those count already
-};
-std::vector<Budget> read_budgets(const api::State& state);
-
 struct Preemption {
   std::string node;              // empty: nothing can be done
   std::vector<PodName> victims;  // most important first
@@ -29,10 +21,7 @@ struct Preemption {
 
 // Takes pods off the board to try and puts all of them back. `start` is where the search among
 // nodes begins.
-Preemption find_victims(Board& board,
-                        const Shape& pod,
-                        const Choice& choice,
-                        std::span<const Budget> budgets,
-                        size_t start);
+Preemption find_victims(
+    Board& board, const Shape& pod, const Choice& choice, const api::State& state, size_t start);
 
 }  // namespace coracle::scheduler

@@ -319,7 +319,7 @@ void Scheduler::see_placed(const PodName& name, const api::Object& object, json:
   const Placed* known = board_.placed(name);
   drop_deferred(object);
   if (known == nullptr && !has_room_to_count(node)) {
-    if (board_.node(node) != nullptr) overfull_nodes_.insert(node);
+    if (board_.node(node) != nullptr) overfull_nodes_.try_emplace(node);
     return;
   }
   Shape& shape = board_.shape_of(api::as_allocated(pod, api::Deferred::kCounts, tree),

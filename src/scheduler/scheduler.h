@@ -169,6 +169,7 @@ class Scheduler final : public api::Relocation,
   void park_stuck_pods();
   bool has_room_to_count(std::string_view node) const;
   void count_surplus_pods();
+  bool count_pods_of(const std::string& node, std::optional<api::Key>& after);
 
   // --- volumes_ready.cc: pods whose volumes are being bound
   void see_claim(const api::Object& claim);
@@ -252,7 +253,9 @@ class Scheduler final : public api::Relocation,
   api::Pacer retry_pacer_{clock_, *this};
   std::vector<PodName> retried_;  // of the pass, in this turn
   PodName last_parked_;
-  std::set<std::string> overfull_nodes_;    // They have Pods that are not on the board.
+  // Nodes that have Pods which are not counted, each with the Pod after which the search for those
+  // goes on.
+  std::map<std::string, std::optional<api::Key>, std::less<>> overfull_nodes_;
   std::set<std::string> nodes_to_recount_;  // They may have room for those now.
   std::map<PodName, Nominee> nominees_;
   std::vector<Successor> successors_;

@@ -179,8 +179,8 @@ void PodVolumes::read_waiting(const api::State& state,
   };
   api::for_each_related(
       state, api::related(api::Relation::kVolumeOfClaim, {object->ns(), object->name()}), consider);
-  api::for_each_related(
-      state, api::related(api::Relation::kFreeVolume, {api::storage_class_of(claim)}), consider);
+  for (const api::Related group : api::free_volumes_for(state, claim))
+    api::for_each_related(state, group, consider);
   sort(waiting.volumes, [](const Volume& a, const Volume& b) {
     if (a.reserved != b.reserved) return a.reserved;
     return api::compare_quantities(a.size, b.size) < 0;

@@ -131,21 +131,38 @@ bool Scheduler::has_room_to_count(std::string_view node) const {
   return known != nullptr && known->offer.pods < std::max(known->offer.pods_max, kCountedPodsMin);
 }
 
+// Returns whether it has come to the end. Otherwise `after` is the last Pod that it has looked at.
+bool Scheduler::count_pods_of(const std::string& node, std::optional<api::Key>& after) {
+  bool is_full = false;
+  const std::optional<api::Key> first = after;
+  api::for_each_related_key(
+      client_.state(), api::related(api::Relation::kPodOnNode, {node}), first ? &*first : nullptr,
+      [&](const api::Key& key) {
+        if (board_.placed({key.ns, key.name}) == nullptr) {
+          is_full = !has_room_to_count(node);
+          if (is_full) return false;
+          if (const api::ObjectRef pod = client_.state().get(api::kPod, key.ns, key.name))
+            on_found(pod);
+        }
+        after = key;
+        return true;
+      });
+  return !is_full;
+}
+
 void Scheduler::count_surplus_pods() {
   for (const std::string& node : std::exchange(nodes_to_recount_, {})) {
     if (!has_room_to_count(node)) continue;
-    bool has_more = false;
-    api::for_each_related_key(client_.state(), api::related(api::Relation::kPodOnNode, {node}),
-                              nullptr, [&](const api::Key& key) {
-                                if (board_.placed({key.ns, key.name}) != nullptr) return true;
-                                has_more = !has_room_to_count(node);
-                                const api::ObjectRef pod =
-                                    has_more ? api::ObjectRef()
-                                             : client_.state().get(api::kPod, key.ns, key.name);
-                                if (pod) on_found(pod);
-                                return !has_more;
-                              });
-    if (!has_more) overfull_nodes_.erase(node);
+    std::optional<api::Key> after = overfull_nodes_[node];
+    bool is_done = !after || count_pods_of(node, after);
+    if (is_done) {
+      after.reset();
+      is_done = count_pods_of(node, after);
+    }
+    if (is_done)
+      overfull_nodes_.erase(node);
+    else
+      overfull_nodes_[node] = std::move(after);
   }
 }
 

@@ -123,12 +123,16 @@ std::array<uint64_t, 3> rank_of(std::string_view version) {
 
 bool comes_before(const GroupVersion& a, const GroupVersion& b) {
   if (a.group != b.group) return a.group < b.group;
-  const std::array<uint64_t, 3> rank = rank_of(a.version);
-  const std::array<uint64_t, 3> other = rank_of(b.version);
-  return rank == other ? a.version < b.version : rank > other;
+  return is_better_version(a.version, b.version);
 }
 
 }  // namespace
+
+bool is_better_version(std::string_view a, std::string_view b) {
+  const std::array<uint64_t, 3> rank = rank_of(a);
+  const std::array<uint64_t, 3> other = rank_of(b);
+  return rank == other ? a < b : rank > other;
+}
 
 std::vector<GroupVersion> served_group_versions() {
   std::vector<GroupVersion> all;

@@ -36,6 +36,7 @@ struct ServedResource {
 // Sorted by group, the core group first; the versions of a group by how much they promise, as
 // apimachinery pkg/version CompareKubeAwareVersionStrings: v2, v1, v1beta1, v1alpha1, others.
 std::vector<GroupVersion> served_group_versions();
+bool is_better_version(std::string_view a, std::string_view b);  // in that order
 std::vector<ServedResource> served_resources(
     GroupVersion gv);  // sorted by name; empty if not served
 

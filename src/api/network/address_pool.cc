@@ -7,6 +7,7 @@
 #include "api/conditions.h"
 #include "api/load_balancer.h"
 #include "base/bytes.h"
+#include "base/search.h"
 
 namespace coracle::api {
 namespace {
@@ -109,6 +110,11 @@ void AddressPool::Cursor::advance() {
     }
     address_.reset();
   }
+}
+
+bool may_be_load_balancer(const Object& service) {
+  return contains(service.text(), "\"type\":\"LoadBalancer\"") ||
+         contains(service.text(), kNodesCondition) || contains(service.text(), kPoolCondition);
 }
 
 }  // namespace coracle::api

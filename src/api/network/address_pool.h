@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "api/object.h"
 #include "base/ip.h"
 #include "base/result.h"
 #include "json/tree.h"
@@ -16,6 +17,7 @@ namespace coracle::api {
 
 // A condition of the Service. While it is true, its message lists the addresses from the pool.
 inline constexpr std::string_view kPoolCondition = "coracle.io/PoolAddresses";
+inline constexpr std::string_view kNodesCondition = "coracle.io/NodeAddresses";
 
 // Those of status.loadBalancer that the condition lists. None for any other Service.
 std::vector<Ip> pool_addresses(json::Node service);
@@ -58,5 +60,7 @@ class AddressPool {
   std::vector<Range> ranges_;
   std::optional<Ip> reserved_;
 };
+
+bool may_be_load_balancer(const Object& service);  // or was one of ours; without parsing
 
 }  // namespace coracle::api

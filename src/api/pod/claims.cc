@@ -138,6 +138,31 @@ bool is_free_for(const Object& object, json::Node volume, json::Node claim) {
          (!selector || LabelSelector::from_object(selector).matches(volume["metadata"]["labels"]));
 }
 
+// Claims that are planned together would all take the first of many equal volumes, and all but one
+// would have to try again. So each begins at a place of its own, which `seed` chooses.
+template <class F>
+void for_each_spread(const State& state, Related group, std::string_view seed, F visit) {
+  constexpr size_t kFewVolumes = 16;
+  constexpr size_t kBatch = 256;
+  std::vector<Key> keys;
+  for (std::optional<Key> after; !after || keys.size() == kBatch;) {
+    keys.clear();
+    for_each_related_key(state, group, after ? &*after : nullptr, [&keys](const Key& key) {
+      keys.push_back(key);
+      return keys.size() < kBatch;
+    });
+    if (keys.empty()) return;
+    const size_t first =
+        keys.size() > kFewVolumes ? std::hash<std::string_view>()(seed) % kBatch : 0;
+    for (size_t i = 0; i < keys.size(); ++i) {
+      const ObjectRef volume =
+          state.get(kPersistentVolume, {}, keys[(first + i) % keys.size()].name);
+      if (volume && !visit(volume)) return;
+    }
+    after = keys.back();
+  }
+}
+
 // None is better than one of just the size that the claim asks for. Of very many it takes the
 // smallest among the first.
 ObjectRef find_free_volume(const State& state, json::Node claim) {
@@ -145,20 +170,23 @@ ObjectRef find_free_volume(const State& state, json::Node claim) {
   std::string best_size;
   constexpr size_t kComparedVolumesMax = 256;
   size_t fitting = 0;
-  for_each_related(state, related(Relation::kFreeVolume, {storage_class_of(claim)}),
-                   [&](const ObjectRef& object) {
-                     json::Tree tree;
-                     const json::Node volume = object->parse(tree);
-                     if (!is_free_for(*object, volume, claim)) return true;
-                     const std::string_view size = storage_of(volume["spec"]["capacity"]);
-                     if (!best || compare_quantities(size, best_size) < 0) {
-                       best = object;
-                       best_size = size;
-                     }
-                     return ++fitting < kComparedVolumesMax &&
-                            compare_quantities(
-                                best_size, storage_of(claim["spec"]["resources"]["requests"])) > 0;
-                   });
+  bool goes_on = true;
+  const auto compare = [&](const ObjectRef& object) {
+    json::Tree tree;
+    const json::Node volume = object->parse(tree);
+    if (!is_free_for(*object, volume, claim)) return true;
+    const std::string_view size = storage_of(volume["spec"]["capacity"]);
+    if (!best || compare_quantities(size, best_size) < 0) {
+      best = object;
+      best_size = size;
+    }
+    goes_on = ++fitting < kComparedVolumesMax &&
+              compare_quantities(best_size, storage_of(claim["spec"]["resources"]["requests"])) > 0;
+    return goes_on;
+  };
+  for (const Related group : free_volumes_for(state, claim)) {
+    if (goes_on) for_each_spread(state, group, claim["metadata"]["uid"].string(), compare);
+  }
   return best;
 }
 

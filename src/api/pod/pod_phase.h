@@ -3,6 +3,8 @@
 
 #include <string_view>
 
+#include "api/object.h"
+#include "api/skim.h"
 #include "json/tree.h"
 
 namespace coracle::api {
@@ -10,6 +12,12 @@ namespace coracle::api {
 // Nothing of the Pod runs or will run again (upstream IsPodPhaseTerminal).
 inline bool has_ended(json::Node pod) {
   const std::string_view phase = pod["status"]["phase"].string();
+  return phase == "Succeeded" || phase == "Failed";
+}
+
+// The same without parsing.
+inline bool has_ended(const Object& pod) {
+  const std::string_view phase = skim(pod.text(), {"status", "phase"});
   return phase == "Succeeded" || phase == "Failed";
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "api/relations.h"
 #include "api/skim.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/auth/pod_references.h"
@@ -12,11 +13,10 @@
 namespace coracle::apiserver {
 namespace {
 
-constexpr size_t kOrdinaryPodBytes = size_t{64} * 1024;
 constexpr size_t kNamespaceExcessMax = size_t{8} << 20;
 
 size_t excess_of(std::string_view text) {
-  return text.size() - std::min(text.size(), kOrdinaryPodBytes);
+  return text.size() - std::min(text.size(), api::kOrdinaryPodBytes);
 }
 
 // What moves a Pod on is never refused: its binding, its node's reports and its deletion.
@@ -60,13 +60,15 @@ Result<> admit_large_pod(const Parts& parts, const Request& request) {
   TRY(check_ephemeral_containers(request));
   size_t excess = excess_of(request.effect.text);
   if (excess == 0) return {};
-  api::for_each(parts.store, api::kPod, request.ns, [&](const api::ObjectRef& other) {
-    if (excess_of(other->text()) == 0 || other->name() == request.name) return;
-    const std::string_view phase = api::skim(other->text(), {"status", "phase"});
-    // The garbage collector bounds those that have ended, unless a finalizer keeps them.
-    if (other->deleting() || (phase != "Succeeded" && phase != "Failed"))
-      excess += excess_of(other->text());
-  });
+  api::for_each_related(
+      parts.store, api::related(api::Relation::kLargePod, {request.ns}),
+      [&](const api::ObjectRef& other) {
+        if (other->ns() != request.ns || other->name() == request.name) return;
+        const std::string_view phase = api::skim(other->text(), {"status", "phase"});
+        // The garbage collector bounds those that have ended, unless a finalizer keeps them.
+        if (other->deleting() || (phase != "Succeeded" && phase != "Failed"))
+          excess += excess_of(other->text());
+      });
   if (excess <= kNamespaceExcessMax) return {};
   return forbidden(request,
                    "the Pods of the namespace are too large: the limit is 8 MiB for all that they "

@@ -6,6 +6,7 @@
 #include "api/network/attachments.h"
 #include "api/network/static_addresses.h"
 #include "api/pod/pod_phase.h"
+#include "api/relations.h"
 #include "api/skim.h"
 #include "apiserver/admission/admission.h"
 #include "base/bytes.h"
@@ -31,20 +32,19 @@ Result<> admit_static_addresses(Parts& parts, Request& request) {
     request.claims.push_back({join({"staticAddress/", each.link, "/", each.address.text()}), 1, 1,
                               parts.store.delivered_version()});
   std::string conflict;
-  api::for_each(parts.store, api::kPod, {}, [&](const api::ObjectRef& other) {
-    const std::string_view other_node = api::node_of(*other);
-    if (!conflict.empty() || other_node.empty() || other_node == node ||
-        !contains(other->text(), api::kNetworksAnnotation))
-      return;
-    json::Tree tree;
-    const json::Node pod = other->parse(tree);
-    if (api::has_ended(pod)) return;
-    const auto same = std::ranges::find_first_of(wanted, shared_addresses(parts.store, pod),
-                                                 &api::StaticAddress::collides_with);
-    if (same != wanted.end())
-      conflict = join({"a Pod on ", other_node, " holds the address ", same->address.text(), " on ",
-                       same->link});
-  });
+  api::for_each_related(
+      parts.store, api::related(api::Relation::kPodWithNetworks), [&](const api::ObjectRef& other) {
+        const std::string_view other_node = api::node_of(*other);
+        if (!conflict.empty() || other_node == node) return;
+        json::Tree tree;
+        const json::Node pod = other->parse(tree);
+        if (api::has_ended(pod)) return;
+        const auto same = std::ranges::find_first_of(wanted, shared_addresses(parts.store, pod),
+                                                     &api::StaticAddress::collides_with);
+        if (same != wanted.end())
+          conflict = join({"a Pod on ", other_node, " holds the address ", same->address.text(),
+                           " on ", same->link});
+      });
   return conflict.empty() ? Result<>() : forbidden(request, conflict);
 }
 

@@ -2,11 +2,13 @@
 #include "apiserver/resources/evictions.h"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "api/conditions.h"
 #include "api/guards.h"
 #include "api/pod/pod_phase.h"
+#include "api/relations.h"
 #include "api/selector.h"
 #include "base/bytes.h"
 
@@ -50,14 +52,20 @@ Result<std::vector<api::ObjectRef>> budgets_of(const api::State& state,
 // As the budget's controller counts them.
 int64_t count_healthy(const api::State& state, std::string_view ns, json::Node budget) {
   const api::LabelSelector selector = api::LabelSelector::from_object(budget["spec"]["selector"]);
-  int64_t healthy = 0;
-  api::for_each(state, api::kPod, ns, [&](const api::ObjectRef& object) {
-    if (object->deleting() || budget["status"]["disruptedPods"][object->name()]) return;
+  std::set<std::string> healthy;
+  const auto count = [&](const api::ObjectRef& object) {
+    if (object->ns() != ns || object->deleting() ||
+        budget["status"]["disruptedPods"][object->name()])
+      return;
     json::Tree tree;
     const json::Node pod = object->parse(tree);
-    if (selector.matches(pod["metadata"]["labels"]) && is_ready(pod)) ++healthy;
-  });
-  return healthy;
+    if (selector.matches(pod["metadata"]["labels"]) && is_ready(pod))
+      healthy.emplace(object->name());
+  };
+  for (const api::Related group :
+       api::by_labels(state, api::Relation::kLabelledPod, api::kPod, ns, selector))
+    api::for_each_related(state, group, count);
+  return static_cast<int64_t>(healthy.size());
 }
 
 Result<store::Claim> claim_disruption(const api::State& state,

@@ -9,6 +9,7 @@
 #include "api/network/node_addresses.h"
 #include "api/network/service_ranges.h"
 #include "api/pod_cidrs.h"
+#include "api/relations.h"
 #include "apiserver/resources/node_ranges.h"
 #include "apiserver/server.h"
 #include "base/bytes.h"
@@ -90,8 +91,7 @@ Result<> claim_pool_addresses(Parts& parts, Request& request) {
   if (gained.empty()) return {};
   const api::AddressSharing sharing(request.object);
   std::string problem;
-  api::for_each(parts.store, api::kService, {}, [&](const api::ObjectRef& other) {
-    if (!contains(other->after_metadata(), "\"ingress\"")) return;
+  const auto check = [&](const api::ObjectRef& other) {
     if (other->ns() == request.ns && other->name() == request.name) return;
     json::Tree tree;
     const json::Node service = other->parse(tree);
@@ -102,7 +102,12 @@ Result<> claim_pool_addresses(Parts& parts, Request& request) {
     for (const Ip& address : ingress_ips(service)) {
       if (exclusive.contains(address)) problem = address.text();
     }
-  });
+  };
+  for (const Ip& address : gained) {
+    const api::Relation relation =
+        exclusive.contains(address) ? api::Relation::kIngressHolder : api::Relation::kPoolHolder;
+    api::for_each_related(parts.store, api::related(relation, {address.text()}), check);
+  }
   if (problem.empty()) return {};
   return conflict("services", request.name,
                   join({problem, " is the pool address of another Service"}));

@@ -3,6 +3,7 @@
 
 #include "api/pod/claims.h"
 #include "api/pod/volume_transfer.h"
+#include "api/relations.h"
 #include "api/skim.h"
 #include "backup/api/protocol.h"
 #include "base/search.h"
@@ -45,10 +46,9 @@ bool is_on_node(const api::Object& volume, const api::ObjectRef& node) {
 // `visit` gets each running Pod of the claim.
 template <class Visit>
 void for_each_user(const api::State& state, const api::Object& claim, Visit visit) {
-  api::for_each(state, api::kPod, claim.ns(), [&](const api::ObjectRef& pod) {
-    if (!contains(pod->text(), "\"persistentVolumeClaim\"") &&
-        !contains(pod->text(), "\"ephemeral\""))
-      return;
+  const api::Related users = api::related(api::Relation::kClaimUser, {claim.ns(), claim.name()});
+  api::for_each_related(state, users, [&](const api::ObjectRef& pod) {
+    if (pod->ns() != claim.ns()) return;
     json::Tree tree;
     if (api::is_bound_user(pod->parse(tree), claim.name())) visit(tree.root());
   });

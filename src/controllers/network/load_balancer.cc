@@ -35,15 +35,41 @@ bool is_served(json::Node service) {
   return service["status"]["loadBalancer"]["ingress"].size() > 0;
 }
 
-bool share_a_port(json::Node a, json::Node b) {
-  for (const json::Node mine : a["spec"]["ports"]) {
-    for (const json::Node other : b["spec"]["ports"]) {
-      if (mine["port"].integer() == other["port"].integer() &&
-          mine["protocol"].string("TCP") == other["protocol"].string("TCP"))
-        return true;
-    }
+api::Related balancers_with(json::Node port) {
+  return api::related(api::Relation::kBalancer, {std::to_string(port["port"].integer())});
+}
+
+using Ports = std::set<std::pair<int64_t, std::string_view>>;
+
+bool has_any_port(json::Node service, const Ports& ports) {
+  for (const json::Node port : service["spec"]["ports"]) {
+    if (ports.contains({port["port"].integer(), port["protocol"].string("TCP")})) return true;
   }
   return false;
+}
+
+// The first Service that has a better claim to one of the ports.
+api::ObjectRef find_rival(const Now& now, const Parsed& service) {
+  Ports ports;
+  for (const json::Node port : service.node["spec"]["ports"])
+    ports.emplace(port["port"].integer(), port["protocol"].string("TCP"));
+  api::ObjectRef rival;
+  std::set<api::Key> seen;
+  const auto goes_on = [&](const api::Key& key) {
+    const api::ObjectRef object =
+        seen.insert(key).second ? now.state.get(api::kService, key.ns, key.name) : api::ObjectRef();
+    if (!object || object->deleting()) return true;
+    const Parsed other = parse(object);
+    const bool goes_first = is_served(other.node) == is_served(service.node)
+                                ? object->key() < service.ref->key()
+                                : is_served(other.node);
+    if (goes_first && is_ours(now, other.node) && has_any_port(other.node, ports)) rival = object;
+    return !rival;
+  };
+  for (const json::Node port : service.node["spec"]["ports"]) {
+    if (!rival) api::for_each_related_key(now.state, balancers_with(port), nullptr, goes_on);
+  }
+  return rival;
 }
 
 // Empty: the ports are free.
@@ -56,19 +82,9 @@ std::string taken_by(const Now& now, const Parsed& service) {
         api::reserved_port(now.listeners, now.state, protocol, port["port"].integer());
     if (!reserved.empty()) return reserved;
   }
-  std::string owner;
-  bool is_earlier = true;
-  api::for_each(now.state, api::kService, {}, [&](const api::ObjectRef& object) {
-    is_earlier = is_earlier && object->uid() != service.ref->uid();
-    if (!owner.empty() || !may_be_load_balancer(*object) || object->deleting()) return;
-    json::Tree tree;
-    const json::Node other = object->parse(tree);
-    const bool goes_first =
-        is_served(other) == is_served(service.node) ? is_earlier : is_served(other);
-    if (goes_first && is_ours(now, other) && share_a_port(service.node, other))
-      owner = join({"a port that Service ", object->ns(), "/", object->name(), " already uses"});
-  });
-  return owner;
+  const api::ObjectRef rival = find_rival(now, service);
+  if (!rival) return {};
+  return join({"a port that Service ", rival->ns(), "/", rival->name(), " already uses"});
 }
 
 // "/n1/n2/": no name holds a slash.
@@ -187,18 +203,22 @@ Result<api::Plan> plan_load_balancer(const Now& now, const api::Key& key) {
 }
 
 void wake_all(const api::State& state, Keys& keys) {
-  api::for_each(state, api::kService, {}, [&](const api::ObjectRef& object) {
-    if (may_be_load_balancer(*object))
-      keys.insert({&api::kService, std::string(object->ns()), std::string(object->name())});
-  });
+  keys.insert_group(state, api::related(api::Relation::kBalancer));
 }
 
 // What one lets go of is free for the others.
 void wake_for_service(const News& change, const api::State& state, Keys& keys) {
-  if (change.before && may_be_load_balancer(*change.before))
-    wake_all(state, keys);
-  else if (may_be_load_balancer(*change.after))
-    wake_itself(change, state, keys);
+  constexpr size_t kFewPorts = 16;
+  if (may_be_load_balancer(*change.after)) wake_itself(change, state, keys);
+  if (!change.before || !may_be_load_balancer(*change.before)) return;
+  wake_itself(change, state, keys);
+  for (const api::ObjectRef& service : {change.before, change.after}) {
+    json::Tree tree;
+    const json::Node ports = api::parse_part(*service, {"spec", "ports"}, tree);
+    if (ports.size() > kFewPorts) return wake_all(state, keys);
+    for (const json::Node port : ports)
+      keys.insert_group(state, balancers_with(port));
+  }
 }
 
 // Only what decides whether and where a node takes part.

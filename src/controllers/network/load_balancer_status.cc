@@ -13,11 +13,6 @@
 
 namespace coracle::controllers {
 
-bool may_be_load_balancer(const api::Object& service) {
-  return contains(service.text(), "\"type\":\"LoadBalancer\"") ||
-         contains(service.text(), kNodesCondition) || contains(service.text(), api::kPoolCondition);
-}
-
 bool has_foreign_status(const Now& now, json::Node service) {
   const auto lists = [&](std::string_view type, json::Node address) {
     const json::Node condition = api::find_condition(service["status"], type);

@@ -3,14 +3,15 @@
 // each has written; a status with any other address is another controller's.
 #pragma once
 
+#include "api/network/address_pool.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
 
 namespace coracle::controllers {
 
-inline constexpr std::string_view kNodesCondition = "coracle.io/NodeAddresses";
+using api::kNodesCondition;
+using api::may_be_load_balancer;
 
-bool may_be_load_balancer(const api::Object& service);  // or was one of ours; without parsing
 bool has_foreign_status(const Now& now, json::Node service);
 // A Service keeps its pool addresses under a leader that has no pool.
 bool uses_pool(const Now& now, json::Node service);

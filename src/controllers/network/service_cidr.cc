@@ -22,9 +22,24 @@ bool covers(const std::vector<Cidr>& ranges, const Ip& address) {
   return std::ranges::any_of(ranges, [&](const Cidr& each) { return each.contains(address); });
 }
 
+std::vector<Ip> service_addresses_in(const Now& now, const std::vector<Cidr>& ranges) {
+  std::vector<Ip> found;
+  api::for_each(now.state, api::kService, {}, [&](const api::ObjectRef& service) {
+    json::Tree tree;
+    for (const json::Node each : api::parse_part(*service, {"spec", "clusterIPs"}, tree)) {
+      if (const std::optional<Ip> address = parse_ip(each.string());
+          address && covers(ranges, *address))
+        found.push_back(*address);
+    }
+  });
+  return found;
+}
+
 // Whether a Service has an address that no other range would hold.
 bool is_needed(const Now& now, const Parsed& range) {
   const std::vector<Cidr> own = api::service_cidr_ranges(range.node);
+  const std::vector<Ip> used = service_addresses_in(now, own);
+  if (used.empty()) return false;
   std::vector<Cidr> others;
   api::for_each(now.state, api::kServiceCIDR, {}, [&](const api::ObjectRef& object) {
     const Parsed other = parse(object);
@@ -32,17 +47,7 @@ bool is_needed(const Now& now, const Parsed& range) {
     for (const Cidr& each : api::service_cidr_ranges(other.node))
       others.push_back(each);
   });
-  bool needed = false;
-  api::for_each(now.state, api::kService, {}, [&](const api::ObjectRef& service) {
-    json::Tree tree;
-    const Result<json::Node> all =
-        tree.parse(api::skim_value(service->text(), {"spec", "clusterIPs"}));
-    for (const json::Node each : all ? *all : json::Node()) {
-      const std::optional<Ip> address = parse_ip(each.string());
-      needed = needed || (address && covers(own, *address) && !covers(others, *address));
-    }
-  });
-  return needed;
+  return std::ranges::any_of(used, [&](const Ip& address) { return !covers(others, address); });
 }
 
 std::string node_inside(const Now& now, const std::vector<Cidr>& ranges) {
@@ -104,11 +109,19 @@ Result<api::Plan> plan_service_cidr(const Now& now, const api::Key& key) {
   return plan;
 }
 
-void wake_added_ranges(const News&, const api::State& state, Keys& keys) {
+void wake_added_ranges(const api::State& state, Keys& keys, bool only_deleting) {
   api::for_each(state, api::kServiceCIDR, {}, [&](const api::ObjectRef& range) {
-    if (range->name() != api::kDefaultServiceCidr)
+    if (range->name() != api::kDefaultServiceCidr && (range->deleting() || !only_deleting))
       keys.insert({&api::kServiceCIDR, {}, std::string(range->name())});
   });
+}
+
+// The default one has the added Pod ranges. Any other may cover the Services of one that is
+// deleted.
+void wake_by_range(const News& change, const api::State& state, Keys& keys) {
+  const bool is_default = change.after->name() == api::kDefaultServiceCidr;
+  if (!is_default) wake_itself(change, state, keys);
+  if (is_default || !change.after->deleting()) wake_added_ranges(state, keys, !is_default);
 }
 
 bool differs_at(const News& change, std::initializer_list<std::string_view> path) {
@@ -119,15 +132,15 @@ bool differs_at(const News& change, std::initializer_list<std::string_view> path
 void wake_by_service(const News& change, const api::State& state, Keys& keys) {
   const bool releases = change.type == api::ChangeType::kDeleted ||
                         (change.before && differs_at(change, {"spec", "clusterIPs"}));
-  if (releases) wake_added_ranges(change, state, keys);
+  if (releases) wake_added_ranges(state, keys, true);
 }
 
 void wake_by_node(const News& change, const api::State& state, Keys& keys) {
   if (change.type != api::ChangeType::kModified || differs_at(change, {"status", "addresses"}))
-    wake_added_ranges(change, state, keys);
+    wake_added_ranges(state, keys, false);
 }
 
-constexpr Watch kRangeWatches[] = {{&api::kServiceCIDR, wake_added_ranges},
+constexpr Watch kRangeWatches[] = {{&api::kServiceCIDR, wake_by_range},
                                    {&api::kService, wake_by_service},
                                    {&api::kNode, wake_by_node}};
 

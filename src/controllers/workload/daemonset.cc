@@ -293,9 +293,7 @@ void wake_for_node(const News& change, const api::State& state, Keys& keys) {
         json::equal(before["spec"]["taints"], after["spec"]["taints"]))
       return;
   }
-  api::for_each(state, api::kDaemonSet, {}, [&](const api::ObjectRef& set) {
-    keys.insert({&api::kDaemonSet, std::string(set->ns()), std::string(set->name())});
-  });
+  keys.insert_group(state, api::related(api::Relation::kAnyDaemonSet));
 }
 
 constexpr Watch kWatches[] = {

@@ -13,11 +13,8 @@ size_t creatable_pods(
     const Now& now, const Parsed& owner, size_t existing, size_t missing, api::Plan& plan) {
   constexpr size_t kPodsInAnyCluster = 2048;
   constexpr size_t kPodsPerNode = 256;
-  // A Pod weighs what it takes in memory: its text with managedFields, and a part of its tree. Only
-  // the weight beyond that of an ordinary Pod is taken from the pool.
+  // A Pod weighs what it takes while it is created: its text with managedFields, and its tree.
   constexpr size_t kWeightPerValue = 64;
-  constexpr size_t kOrdinaryWeight = size_t{24} * 1024;
-  constexpr size_t kWeightPool = size_t{16} * 1024 * 1024;
   constexpr size_t kWeightPerPlan = size_t{2} * 1024 * 1024;
   if (missing == 0) return 0;
   size_t weight = 1;
@@ -25,18 +22,12 @@ size_t creatable_pods(
     if (const json::Node value = owner.node["spec"][part])
       weight += 2 * json::write(value).size() + kWeightPerValue * json::extent_of(value).nodes;
   }
-  const size_t by_count = std::max(kPodsInAnyCluster, kPodsPerNode * now.census.nodes().size());
-  const size_t by_weight = weight > kOrdinaryWeight
-                               ? std::max<size_t>(kWeightPool / (weight - kOrdinaryWeight), 1)
-                               : by_count;
-  const size_t limit = std::min(by_count, by_weight);
+  const size_t limit = std::max(kPodsInAnyCluster, kPodsPerNode * now.census.nodes().size());
   if (existing < limit)
     return std::min({missing, limit - existing, std::max<size_t>(kWeightPerPlan / weight, 1)});
   plan.notes.push_back({owner.ref, true, "TooManyPods",
                         join({"No more Pods are created: the limit is ", std::to_string(limit),
-                              " for a ", owner.ref->kind().name,
-                              by_weight < by_count ? " with a template of this size"
-                                                   : " in a cluster of this size"})});
+                              " for a ", owner.ref->kind().name, " in a cluster of this size"})});
   return 0;
 }
 

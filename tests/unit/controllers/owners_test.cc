@@ -77,7 +77,7 @@ TEST(Adopters, AreAskedAgainOnlyWhenAnOrphanGetsOtherLabels) {
   EXPECT_EQ(woken("pod d/a labels=app:web,more:yes"), 1u);
 }
 
-TEST(CreatablePods, AreLimitedByTheirNumberAndTheSizeOfTheirTemplate) {
+TEST(CreatablePods, AreLimitedByTheirNumber) {
   const testing::Cluster cluster(Wall{1});
   const Census census;
   const Still ages;
@@ -98,9 +98,6 @@ TEST(CreatablePods, AreLimitedByTheirNumberAndTheSizeOfTheirTemplate) {
       creatable(1000, 2048),
       "No more Pods are created: the limit is 2048 for a ReplicaSet in a cluster of this size");
   EXPECT_EQ(creatable(1'000'000, 0), "1") << "in one plan";
-  EXPECT_EQ(
-      creatable(1'000'000, 8),
-      "No more Pods are created: the limit is 8 for a ReplicaSet with a template of this size");
 }
 
 TEST(Claim, ReadsNoPodsOfOthers) {

@@ -14,7 +14,12 @@ api::ObjectRef seal(const api::Kind& kind, const std::string& text, uint64_t ver
 // One budget, which may change.
 class OneBudget final : public api::State {
  public:
-  api::ObjectRef get(const api::Kind&, std::string_view, std::string_view) const override {
+  api::ObjectRef get(const api::Kind& kind,
+                     std::string_view,
+                     std::string_view name) const override {
+    for (const api::ObjectRef& pod : pods) {
+      if (&kind == &api::kPod && pod->name() == name) return pod;
+    }
     return {};
   }
   void list(const api::Kind& kind, std::string_view, api::Visitor& visitor) const override {
@@ -39,9 +44,12 @@ api::ObjectRef budget(int allowed, uint64_t version) {
               version);
 }
 
-api::ObjectRef pod(const std::string& phase, const std::string& ready) {
+api::ObjectRef pod(const std::string& phase,
+                   const std::string& ready,
+                   const std::string& name = "p") {
   return seal(api::kPod,
-              R"({"metadata":{"name":"p","namespace":"d","uid":"u","labels":{"a":"b"}},
+              R"({"metadata":{"name":")" + name +
+                  R"(","namespace":"d","uid":"u","labels":{"a":"b"}},
     "status":{"phase":")" +
                   phase + R"(","conditions":[{"type":"Ready","status":")" + ready + R"("}]}})",
               5);
@@ -51,7 +59,7 @@ TEST(Evictions, CountThePodsThatTheStatusStillIncludes) {
   OneBudget state;
   std::vector<store::Claim> claims;
   state.budgets = {budget(1, 7)};
-  state.pods = {pod("Running", "True"), pod("Running", "True")};
+  state.pods = {pod("Running", "True"), pod("Running", "True", "q")};
   ASSERT_TRUE(admit_eviction(state, *state.pods[0], claims));
   ASSERT_EQ(claims.size(), 1u);
   EXPECT_EQ(claims[0].available, 1);

@@ -38,13 +38,9 @@ TEST_F(PodLimitTest, AnOrdinaryTemplateIsLimitedByTheCount) {
   EXPECT_EQ(plan_.notes[0].reason, "TooManyPods");
 }
 
-TEST_F(PodLimitTest, ALargeTemplateGetsFewPodsAndOneInEachPlan) {
+TEST_F(PodLimitTest, ALargeTemplateGetsOnePodInEachPlan) {
   EXPECT_EQ(creatable(1'000'000, 0), 1u);
-  EXPECT_EQ(creatable(1'000'000, 7), 1u);
-  EXPECT_EQ(creatable(1'000'000, 8), 0u);
-  ASSERT_EQ(plan_.notes.size(), 1u);
-  EXPECT_TRUE(
-      plan_.notes[0].message.ends_with("is 8 for a ReplicaSet with a template of this size"));
+  EXPECT_EQ(creatable(1'000'000, 100), 1u);
 }
 
 }  // namespace
