@@ -14,6 +14,7 @@
 #include "api/update/update_plan.h"
 #include "apiserver/admission/admission_policies.h"
 #include "apiserver/admission/certificate_requests.h"
+#include "apiserver/admission/consulted_objects.h"
 #include "apiserver/admission/limit_ranger.h"
 #include "apiserver/admission/network_warnings.h"
 #include "apiserver/admission/node_encryption.h"
@@ -231,6 +232,7 @@ Result<> refuse_while_memory_is_short(Parts& parts, Request& request) {
 
 constexpr AdmissionRule kWholeRules[] = {
     {"MemoryShortage", nullptr, true, false, refuse_while_memory_is_short},
+    {"ConsultedObjects", nullptr, true, false, limit_consulted_objects},
     {"PodSecurity", &api::kNamespace, true, true, admit_security_labels},
     {"PodSecurity", nullptr, true, true, admit_pod_security},
     {"PodResizeValidator", &api::kPod, false, true, admit_resize},

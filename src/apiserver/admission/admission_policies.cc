@@ -88,36 +88,7 @@ std::string name_of(json::Node object) {
 }
 
 // False if the binding only warns or audits.
-bool may_deny(const api::Object& binding) {
-  const std::string_view actions = api::skim_value(binding.text(), {"spec", "validationActions"});
-  return actions.empty() || contains(actions, "\"Deny\"");
-}
-
 }  // namespace
-
-struct AdmissionPolicies::Policy {
-  // What all bindings of a policy share.
-  struct Parsed {
-    explicit Parsed(api::ObjectRef policy)
-        : object(std::move(policy)),
-          spec(api::parse_part(*object, {"spec"}, tree)) {}
-    const api::ObjectRef object;
-    json::Tree tree;
-    const json::Node spec;
-    Expressions expressions;
-  };
-
-  Policy(std::shared_ptr<Parsed> policy, api::ObjectRef its_binding)
-      : parsed(std::move(policy)),
-        binding(std::move(its_binding)),
-        bound(api::parse_part(*binding, {"spec"}, tree)) {}
-
-  const std::shared_ptr<Parsed> parsed;
-  const api::ObjectRef binding;
-  json::Tree tree;
-  const json::Node bound;
-  bool is_first_binding = false;
-};
 
 // One policy in force and one request.
 class AdmissionPolicies::Judgement {
@@ -127,7 +98,7 @@ class AdmissionPolicies::Judgement {
         request_(request),
         seen_(seen) {}
 
-  void run(Policy& policy, bool again) {
+  void run(const BoundPolicy& policy, bool again) {
     policy_ = policy.parsed->object->name();
     binding_ = policy.binding->name();
     changes_ = &policy.parsed->object->kind() == &api::kMutatingAdmissionPolicy;
@@ -383,65 +354,34 @@ class AdmissionPolicies::Judgement {
   std::optional<Error> denied_;
 };
 
-AdmissionPolicies::AdmissionPolicies(store::Store& store) : store_(store) {}
+AdmissionPolicies::AdmissionPolicies(store::Store& store)
+    : store_(store),
+      validating_(store, api::kValidatingAdmissionPolicy, api::kValidatingAdmissionPolicyBinding),
+      mutating_(store, api::kMutatingAdmissionPolicy, api::kMutatingAdmissionPolicyBinding) {}
 
 AdmissionPolicies::~AdmissionPolicies() {
   if (started_) store_.unsubscribe(*this);
 }
 
 void AdmissionPolicies::start() {
-  read_all();
+  validating_.read_all();
+  mutating_.read_all();
   store_.subscribe(*this);
   started_ = true;
 }
 
 void AdmissionPolicies::on_change(const api::Change& change) {
-  const api::Kind* kind = &change.after->kind();
-  if (kind == &api::kValidatingAdmissionPolicy || kind == &api::kValidatingAdmissionPolicyBinding ||
-      kind == &api::kMutatingAdmissionPolicy || kind == &api::kMutatingAdmissionPolicyBinding)
-    read_all();
+  validating_.see(change);
+  mutating_.see(change);
 }
 
-// Another server may have repaired the object meanwhile.
 Result<> AdmissionPolicies::check_usable() {
-  if (!usable_) read_all();
-  return usable_;
-}
-
-void AdmissionPolicies::read_all() {
-  usable_ = {};
-  validating_.clear();  // so that they are not in memory twice
-  mutating_.clear();
-  validating_ = read(api::kValidatingAdmissionPolicy, api::kValidatingAdmissionPolicyBinding);
-  mutating_ = read(api::kMutatingAdmissionPolicy, api::kMutatingAdmissionPolicyBinding);
-}
-
-AdmissionPolicies::Policies AdmissionPolicies::read(const api::Kind& policies,
-                                                    const api::Kind& bindings) {
-  Policies found;
-  std::map<std::string, std::shared_ptr<Policy::Parsed>> by_name;
-  const auto take = [&](const api::ObjectRef& binding) -> Result<> {
-    const std::string_view name = api::skim(binding->text(), {"spec", "policyName"});
-    const api::ObjectRef policy = TRY(api::find_guard(store_, policies, {}, name));
-    if (!policy) return {};
-    const api::ObjectWork work("apiserver", *policy);
-    if (work.is_quarantined()) return api::quarantined_guard(*policy);
-    std::shared_ptr<Policy::Parsed>& parsed = by_name[std::string(name)];
-    const bool is_first = !parsed;
-    if (is_first) parsed = std::make_shared<Policy::Parsed>(policy);
-    found.emplace_back(std::make_unique<Policy>(parsed, binding))->is_first_binding = is_first;
-    return {};
-  };
-  Result<> listed = api::for_each_guard(store_, bindings, {}, [&](const api::ObjectRef& binding) {
-    Result<> taken = take(binding);
-    if (!taken && may_deny(*binding)) usable_ = std::move(taken);
-  });
-  if (!listed) usable_ = std::move(listed);
-  return found;
+  TRY(validating_.check_usable());
+  return mutating_.check_usable();
 }
 
 Result<> AdmissionPolicies::apply(Parts& parts, Request& request, const Terms& terms) const {
-  if (terms.policies.empty() || request.target == Target::kReview) return {};
+  if (terms.policies.in_force().empty() || request.target == Target::kReview) return {};
   // Nobody may lock themselves out.
   if (request.group == "admissionregistration.k8s.io" &&
       request.resource.find("admissionpolic") != std::string::npos)
@@ -450,11 +390,13 @@ Result<> AdmissionPolicies::apply(Parts& parts, Request& request, const Terms& t
   // A parsed expression takes many times its text. Those beyond this are parsed for each request.
   const size_t cached_bytes_max = parts.budget.memory.capacity() / 8;
   size_t cached_bytes = 0;
-  for (const std::unique_ptr<Policy>& policy : terms.policies) {
-    judgement.run(*policy, terms.again);
-    Expressions& expressions = policy->parsed->expressions;
+  std::set<const Expressions*> cached;
+  for (const auto& [name, policy] : terms.policies.in_force()) {
+    judgement.run(policy, terms.again);
+    Expressions& expressions = policy.parsed->expressions;
     if (cached_bytes + expressions.bytes() > cached_bytes_max) expressions = {};
-    if (policy->is_first_binding) cached_bytes += expressions.bytes();
+    if (expressions.bytes() > 0 && cached.insert(&expressions).second)
+      cached_bytes += expressions.bytes();
   }
   return judgement.outcome();
 }
@@ -462,8 +404,8 @@ Result<> AdmissionPolicies::apply(Parts& parts, Request& request, const Terms& t
 // The versions of a custom resource that policies know and only a webhook can make.
 std::vector<const api::Kind*> AdmissionPolicies::versions_to_make(const Request& request) const {
   std::vector<const api::Kind*> versions;
-  for (const std::unique_ptr<Policy>& policy : validating_) {
-    const api::Kind* as = version_to_make(request, policy->parsed->spec);
+  for (const auto& [name, policy] : validating_.in_force()) {
+    const api::Kind* as = version_to_make(request, policy.parsed->spec);
     if (as != nullptr && std::ranges::find(versions, as) == versions.end()) versions.push_back(as);
   }
   return versions;

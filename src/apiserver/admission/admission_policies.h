@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/client.h"
+#include "apiserver/admission/policy_table.h"
 #include "apiserver/exchange.h"
 
 namespace coracle::apiserver {
@@ -23,8 +24,8 @@ class AdmissionPolicies final : api::Feed {
   AdmissionPolicies& operator=(const AdmissionPolicies&) = delete;
 
   void start();
-  bool any_mutates() const { return !mutating_.empty(); }
-  bool any_validates() const { return !validating_.empty(); }
+  bool any_mutates() const { return !mutating_.in_force().empty(); }
+  bool any_validates() const { return !validating_.in_force().empty(); }
   // An error names a policy or binding that is damaged or quarantined.
   Result<> check_usable();
   // Of a write the object is whole and valid; of a deletion what is stored is loaded.
@@ -36,24 +37,19 @@ class AdmissionPolicies final : api::Feed {
 
  private:
   class Round;
-  struct Policy;  // with one of its bindings
-  using Policies = std::vector<std::unique_ptr<Policy>>;
   class Judgement;
   struct Terms {
-    const Policies& policies;
+    const PolicyTable& policies;
     bool again = false;
     const Seen* seen = nullptr;
   };
   Result<> apply(Parts& parts, Request& request, const Terms& terms) const;
   std::vector<const api::Kind*> versions_to_make(const Request& request) const;
   void on_change(const api::Change& change) override;
-  void read_all();
-  Policies read(const api::Kind& policies, const api::Kind& bindings);
 
   store::Store& store_;
-  Policies validating_;
-  Policies mutating_;
-  Result<> usable_;
+  PolicyTable validating_;
+  PolicyTable mutating_;
   bool started_ = false;
 };
 

@@ -39,10 +39,8 @@ constinit metrics::Family webhook_failures(
 struct Webhooks::Configuration {
   explicit Configuration(const api::Object& object)
       : name(object.name()),
-        version(object.version()),
         webhooks(api::parse_part(object, {"webhooks"}, tree)) {}
   const std::string name;
-  const uint64_t version;
   json::Tree tree;
   const json::Node webhooks;
 };
@@ -309,8 +307,16 @@ void Webhooks::start() {
 
 void Webhooks::on_change(const api::Change& change) {
   const api::Kind* kind = &change.after->kind();
-  if (kind == &api::kMutatingWebhookConfiguration || kind == &api::kValidatingWebhookConfiguration)
-    read_all();
+  const bool is_mutating = kind == &api::kMutatingWebhookConfiguration;
+  if (!is_mutating && kind != &api::kValidatingWebhookConfiguration) return;
+  if (!usable_) return read_all();
+  Configurations& all = is_mutating ? mutating_ : validating_;
+  const std::string_view name = change.after->name();
+  auto at =
+      std::ranges::partition_point(all, [name](const auto& each) { return each->name < name; });
+  if (at != all.end() && (*at)->name == name) at = all.erase(at);
+  if (change.type != api::ChangeType::kDeleted)
+    all.insert(at, std::make_shared<const Configuration>(*change.after));
 }
 
 // Another server may have repaired the object meanwhile.
@@ -326,12 +332,9 @@ void Webhooks::read_all() {
 }
 
 Result<> Webhooks::read(const api::Kind& kind, Configurations& all) {
-  const Configurations before = std::exchange(all, {});
-  return api::for_each_guard(store_, kind, {}, [&](const api::ObjectRef& object) {
-    const auto same = std::ranges::find_if(before, [&](const auto& each) {
-      return each->version == object->version() && each->name == object->name();
-    });
-    all.push_back(same != before.end() ? *same : std::make_shared<const Configuration>(*object));
+  all.clear();
+  return api::for_each_guard(store_, kind, {}, [&all](const api::ObjectRef& object) {
+    all.push_back(std::make_shared<const Configuration>(*object));
   });
 }
 

@@ -8,8 +8,12 @@
 #include "api/discovery/resources.h"
 #include "api/quarantine/quarantine.h"
 #include "api/schema/processing.h"
+#include "apiserver/admission/admission.h"
 #include "apiserver/pages.h"
 #include "base/bytes.h"
+#include "base/limits.h"
+#include "base/search.h"
+#include "base/sort.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -80,21 +84,24 @@ void read_version(json::Node spec, json::Node version, api::CustomKind& kind) {
 void read_deprecations(json::Node spec) {
   const std::string_view group = spec["group"].string();
   std::string better;
-  for (const api::GroupVersion& served : api::served_group_versions()) {  // the best one first
-    if (served.group != group) continue;
-    for (const json::Node version : spec["versions"]) {
-      if (version["name"].string() != served.version || !version["served"].boolean()) continue;
-      api::CustomKind* kind =
-          api::find_custom_kind(group, spec["names"]["plural"].string(), served.version);
-      if (kind == nullptr) continue;
-      const std::string name = join({api::group_version(*kind), " ", kind->name});
-      kind->deprecation.clear();
-      if (version["deprecated"].boolean()) {
-        kind->deprecation = version["deprecationWarning"].string();
-        if (kind->deprecation.empty()) kind->deprecation = join({name, " is deprecated", better});
-      } else if (better.empty()) {
-        better = join({"; use ", name});
-      }
+  std::vector<json::Node> served;
+  for (const json::Node version : spec["versions"]) {
+    if (version["served"].boolean()) served.push_back(version);
+  }
+  sort(served, [](json::Node a, json::Node b) {
+    return api::is_better_version(a["name"].string(), b["name"].string());
+  });
+  for (const json::Node version : served) {
+    api::CustomKind* kind =
+        api::find_custom_kind(group, spec["names"]["plural"].string(), version["name"].string());
+    if (kind == nullptr) continue;
+    const std::string name = join({api::group_version(*kind), " ", kind->name});
+    kind->deprecation.clear();
+    if (version["deprecated"].boolean()) {
+      kind->deprecation = version["deprecationWarning"].string();
+      if (kind->deprecation.empty()) kind->deprecation = join({name, " is deprecated", better});
+    } else if (better.empty()) {
+      better = join({"; use ", name});
     }
   }
 }
@@ -114,6 +121,21 @@ void free_dropped_versions(json::Node spec, json::Node kept_versions) {
     kind->scale = {};
     std::vector<api::CustomColumn>().swap(kind->own_columns);
   }
+}
+
+Result<> check_room_for_versions(const Request& request) {
+  const json::Node spec = request.object["spec"];
+  const size_t known = api::custom_kinds().size();
+  size_t count = known;
+  for (const json::Node version : spec["versions"]) {
+    if (api::find_custom_kind(spec["group"].string(), spec["names"]["plural"].string(),
+                              version["name"].string()) == nullptr)
+      ++count;
+  }
+  if (count == known || count <= limits::kAdmittedCustomKindsMax) return {};
+  return forbidden(request,
+                   "a server knows at most 1024 versions of custom resources, including those "
+                   "deleted since its start");
 }
 
 void note_stored_version(json::Node spec, json::Node status) {
@@ -199,7 +221,13 @@ std::string CustomResources::taken_name(json::Node definition) const {
   const json::Node names = definition["spec"]["names"];
   const auto group = accepted_names_.find(definition["spec"]["group"].string());
   if (group == accepted_names_.end()) return {};
+  std::vector<std::string> quoted;
+  for (const json::Node name : names) {
+    if (name.is_string()) quoted.push_back(json::write(name));
+  }
   for (const auto& [other, text] : group->second) {
+    const auto is_in_text = [&in = text](const std::string& name) { return contains(in, name); };
+    if (!names["shortNames"] && std::ranges::none_of(quoted, is_in_text)) continue;
     json::Tree tree;
     const Result<json::Node> accepted = tree.parse(text);
     if (!accepted || other == definition["metadata"]["name"].string()) continue;
@@ -230,6 +258,7 @@ void CustomResources::retire(std::string_view group, std::string_view plural) {
 // The reference server does this a moment later, in controllers: naming and establishing.
 Result<> admit_definition(Parts& parts, Request& request) {
   if (request.subresource != api::Subresource::kNone) return {};
+  TRY(check_room_for_versions(request));
   const json::Node object = request.object;
   if (request.creating()) {
     const json::Node finalizers = object["metadata"].array("finalizers");

@@ -5,7 +5,6 @@
 
 #include "api/credential_records.h"
 #include "base/bytes.h"
-#include "base/limits.h"
 #include "base/log.h"
 #include "daemon/memory/largest_kind.h"
 
@@ -15,7 +14,8 @@ namespace {
 using budget::Component;
 
 constexpr std::string_view kRecordType = "memory";
-constexpr size_t kChangesPerCheck = 16;  // at least, so that an idle server reads nothing
+constexpr size_t kChangesPerCheck = 16;       // at least, so that an idle server reads nothing
+constexpr size_t kUnnoticedGrowthBytes = 16;  // as when a number gets more digits
 constexpr Duration kCheckPause = milliseconds(50);
 constexpr Duration kPoll = seconds(1);
 constexpr Duration kRepeatAfter = minutes(1);
@@ -52,8 +52,10 @@ void HeapGuard::on_change(const api::Change& change) {
                                            clock_.now() + (is_over ? Duration() : kShortageLasts)};
     apply_shortages();
   }
-  if (change.type == api::ChangeType::kAdded || object.bytes() > limits::kSliceBytes / 8)
-    changes_ += 1 + object.bytes() / 4096;
+  const size_t before = change.before ? change.before->text().size() : 0;
+  if (const size_t after = object.text().size();
+      after > before + kUnnoticedGrowthBytes || before == 0)
+    changes_ += 1 + (after - before) / 4096;
   if (changes_ >= kChangesPerCheck && clock_.now() >= check_at_) check();
 }
 
@@ -129,7 +131,7 @@ void HeapGuard::on_updated(Result<> outcome) {
 
 void HeapGuard::apply_shortages() {
   std::erase_if(others_, [this](const auto& each) { return each.second.until <= clock_.now(); });
-  control_plane_.api().refuse_creates(
+  control_plane_.refuse_creates(
       !problem_.empty() || others_.empty() ? problem_ : others_.begin()->second.problem);
   if (!problem_.empty() || !others_.empty() || !is_record_current_ || !state_.store->is_indexed())
     timer_->arm(clock_.now() + kPoll);

@@ -104,6 +104,12 @@ void ControlPlane::resume_controllers() {
   start_controllers();
 }
 
+void ControlPlane::refuse_creates(std::string why) {
+  const bool has_ended = std::exchange(refuses_creates_, !why.empty()) && why.empty();
+  api().refuse_creates(std::move(why));
+  if (has_ended) leader_->retry_refused_creates();
+}
+
 void ControlPlane::offer_plan_memory(size_t free_bytes) {
   const size_t share = state_.platform.budget().shares.bytes_of(budget::Component::kPlans);
   leader_->limit_plan_memory(share + std::min(share, free_bytes));

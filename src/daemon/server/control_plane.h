@@ -29,6 +29,7 @@ class ControlPlane {
   void resume_controllers();  // after a ControllerPause
   void note_memory_use(budget::Shares& shares) const { leader_->note_memory_use(shares); }
   void offer_plan_memory(size_t free_bytes);  // that the other shares leave unused
+  void refuse_creates(std::string why);       // empty: they are accepted
   void use_local_node(node::Agent& agent);
   void on_identity_changed();
   void on_time_step() { kubeconfigs_->check(); }
@@ -50,6 +51,7 @@ class ControlPlane {
   nodeapi::UsageRouter usages_;
   std::unique_ptr<LeaderSide> leader_;
   std::string leader_bundle_;  // the CAs that leader_ was made with
+  bool refuses_creates_ = false;
   bool is_paused_ = false;
 };
 

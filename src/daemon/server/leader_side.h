@@ -58,6 +58,7 @@ class LeaderSide final : store::StandingListener,
   void stop();
   void note_memory_use(budget::Shares& shares) const;
   void limit_plan_memory(size_t bytes) { controllers_.limit_plan_memory(bytes); }
+  void retry_refused_creates() { controllers_.retry_now(); }
 
  private:
   struct ServerRecord {

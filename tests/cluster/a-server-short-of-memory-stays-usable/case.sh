@@ -12,6 +12,8 @@ eventually_equal 20 True node_condition 6 Ready
 k create namespace runaway
 contains "the last answer" "$(many runaway labelled 20000)" "is short of memory"
 refuses "in the namespace runaway" k create configmap refused
+refuses "is short of memory" k annotate namespace runaway "large=$(printf '%05000d' 0)"
+k annotate namespace runaway small=yes
 eventually_equal 20 True node_condition 6 MemoryShort
 contains metrics "$(metrics)" 'coracle_node_problem{condition="MemoryShort"} 1'
 contains metrics "$(metrics)" 'coracle_memory_used_bytes{component="index"}'
