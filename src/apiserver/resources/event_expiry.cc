@@ -11,7 +11,8 @@ namespace {
 constexpr Duration kKept = minutes(60);
 constexpr Duration kLookEvery = minutes(10);
 constexpr size_t kDeletesMax = 256;  // at a look; the rest follows soon
-constexpr Duration kRest = seconds(10);
+constexpr Duration kRest =
+    seconds(1);  // so that Events expire faster than the daemons can write them
 
 Wall last_seen(json::Node event) {
   Wall latest{};

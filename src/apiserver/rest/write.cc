@@ -116,8 +116,8 @@ Result<Next> propose(Parts& parts, Exchange& exchange) {
   if (consistency.reached == Freshness::kLeader) proposal.leader_term = consistency.leader_term;
   proposal.contended = request.attempts >= kContendedAfter;
   proposal.deadline = consistency.deadline;
-  proposal.background =
-      request.kind == &api::kEvent && (request.http.path.empty() || !request.user.node().empty());
+  proposal.background = put && request.kind == &api::kEvent &&
+                        (request.http.path.empty() || !request.user.node().empty());
   exchange.waiting = true;
   forget_trees(request);
   if (Charges* charges = exchange.charges()) charges->hold_proposal(proposal.text.size());
