@@ -158,7 +158,12 @@ LocalClient::LocalClient(ApiServer& server, LocalUser user)
     : calls_(std::make_unique<Calls>(server, std::move(user))) {}
 LocalClient::~LocalClient() = default;
 
+void LocalClient::show_only_pods_of(std::string node) {
+  node_state_.emplace(calls_->parts().store, std::move(node));
+}
+
 const api::State& LocalClient::state() const {
+  if (node_state_) return *node_state_;
   return calls_->parts().store;
 }
 void LocalClient::subscribe(api::Feed& feed) {

@@ -5,11 +5,13 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "api/manifest/applier.h"
+#include "apiserver/node_state.h"
 #include "apiserver/server.h"
 
 namespace coracle::apiserver {
@@ -27,6 +29,8 @@ class LocalClient final : public api::ApplyingClient {
   LocalClient(const LocalClient&) = delete;
   LocalClient& operator=(const LocalClient&) = delete;
 
+  void show_only_pods_of(std::string node);  // see node_state.h
+
   const api::State& state() const override;
   void subscribe(api::Feed& feed) override;
   void unsubscribe(api::Feed& feed) override;
@@ -41,6 +45,7 @@ class LocalClient final : public api::ApplyingClient {
  private:
   class Calls;
   std::unique_ptr<Calls> calls_;
+  std::optional<NodeState> node_state_;
 };
 
 }  // namespace coracle::apiserver

@@ -26,6 +26,7 @@
 #include "apiserver/extension/conversion.h"
 #include "apiserver/extension/proxy.h"
 #include "apiserver/format.h"
+#include "apiserver/index_wait.h"
 #include "apiserver/monitoring/component_statuses.h"
 #include "apiserver/monitoring/server_metrics.h"
 #include "apiserver/options.h"
@@ -48,6 +49,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/metrics.h"
+#include "budget/request_scope.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -411,29 +413,18 @@ struct Stage {
   Result<Next> (*run)(Parts& parts, Exchange& exchange);
 };
 constexpr Stage kStages[] = {
-    {"route", route_stage},
-    {"authenticate", authenticate_stage},
-    {"authorize", authorize_stage},
-    {"confirm", confirm_stage},
-    {"check", check_stage},
-    {"reserve", reserve_stage},
-    {"recall", recall},
-    {"read", read_stage},
-    {"owners", translate_owners},
-    {"decode", decode_stage},
-    {"default", default_stage},
-    {"track", track_stage},
-    {"admit", admit_stage},
-    {"mutate", mutate_stage},
-    {"repeat", repeat_stage},
-    {"prepare", prepare_stage},
-    {"validate", validate_stage},
-    {"judge", judge_stage},
-    {"review", review_stage},
-    {"accept", accept_stage},
-    {"plan", plan_stage},
-    {"convert", convert_written},
-    {"propose", propose},
+    {"route", route_stage},       {"authenticate", authenticate_stage},
+    {"index", await_index},       {"authorize", authorize_stage},
+    {"confirm", confirm_stage},   {"check", check_stage},
+    {"reserve", reserve_stage},   {"recall", recall},
+    {"read", read_stage},         {"owners", translate_owners},
+    {"decode", decode_stage},     {"default", default_stage},
+    {"track", track_stage},       {"admit", admit_stage},
+    {"mutate", mutate_stage},     {"repeat", repeat_stage},
+    {"prepare", prepare_stage},   {"validate", validate_stage},
+    {"judge", judge_stage},       {"review", review_stage},
+    {"accept", accept_stage},     {"plan", plan_stage},
+    {"convert", convert_written}, {"propose", propose},
 };
 
 consteval size_t stage(std::string_view name) {
@@ -462,6 +453,9 @@ void Pipeline::start_allowed(Exchange& exchange) {
 }
 
 void Pipeline::run(Exchange& exchange, size_t at) {
+  std::optional<budget::RequestScope> scope;
+  if (exchange.charges() != nullptr)
+    scope.emplace(parts_.budget.memory, exchange.request.http.path);
   for (; at < std::size(kStages); ++at) {
     exchange.stage = at;
     Result<Next> next = kStages[at].run(parts_, exchange);

@@ -161,7 +161,7 @@ void ServiceProxy::on_change(const api::Change& change) {
 
 void ServiceProxy::mark(ServiceName service) {
   dirty_.insert(std::move(service));
-  clock_.at_turn_end(*this);
+  pacer_.request();
 }
 
 void ServiceProxy::on_turn_end() {
@@ -172,6 +172,10 @@ void ServiceProxy::on_turn_end() {
     if (applies_all_ || !update(families_[i], changes[i])) apply(families_[i]);
   }
   applies_all_ = false;
+  // Each change of a Service's slices reads all of them again, so very many must share that work.
+  constexpr size_t kUnpacedSlicesMax = 128;
+  if (const size_t slices = std::exchange(most_slices_, 0); slices > kUnpacedSlicesMax)
+    pacer_.pause(nanoseconds(300'000) * static_cast<int64_t>(slices));
   sync_durations.observe({}, clock_.wall() - began);
   if (!problem().empty()) return;
   last_update_ = began;
@@ -262,6 +266,7 @@ std::vector<port::VirtualService> ServiceProxy::plan(const ServiceName& name,
       slices.push_back(slice->parse(trees.emplace_back()));
     }
   }
+  most_slices_ = std::max(most_slices_, slices.size());
   const uint64_t bytes = object.text().size() + slice_bytes;
   const Place here{options_.node_name, zone_, addresses_, client_.forwarded_server(),
                    options_.node_ips};

@@ -11,6 +11,7 @@
 #include "api/client.h"
 #include "api/event_recorder.h"
 #include "api/network/listeners.h"
+#include "api/pacer.h"
 #include "port/clock.h"
 #include "port/packet_filter.h"
 #include "proxy/local_pods.h"
@@ -95,6 +96,8 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   RuleShares shares_;
   std::set<ServiceName> incomplete_;  // served in part; planned again when others use less
   std::unique_ptr<port::Timer> replan_;
+  api::Pacer pacer_{clock_, *this};
+  size_t most_slices_ = 0;  // of one Service that this turn has planned
   std::multimap<ServiceName, LocalAddresses> local_pods_;  // those with host ports
   SliceIndex slices_;
   std::string zone_;           // of this node

@@ -50,7 +50,9 @@ Result<> StateMachine::start(uint64_t version) {
   unreadable_.clear();
   ring_.start(version);
   TRY(digests_.load(slices_, version));
-  continue_indexing();
+  // An ordinary cluster's index is complete at once.
+  for (size_t bytes = 0; bytes < size_t{2} << 20; bytes += limits::kSliceBytes)
+    continue_indexing();
   return {};
 }
 
@@ -236,7 +238,8 @@ void StateMachine::scrub(size_t chunks) {
     const Result<Chunk> chunk = as_stored.chunk(scrubbed_, "\xff", View::Packed::kKeep);
     if (const Result<> checked = chunk ? as_stored.check_table_keys(*chunk) : chunk.error();
         !checked) {
-      LOG(kError, "store: cannot read rows", kv("error", checked.error().message));
+      LOG(kError, "store: the check of the database has failed",
+          kv("error", checked.error().message));
       scrubbed_.clear();
       break;
     }

@@ -6,6 +6,7 @@
 #include "api/guards.h"
 #include "api/network/agent_link.h"
 #include "api/pod/image_policy.h"
+#include "api/relations.h"
 #include "api/skim.h"
 #include "base/log.h"
 #include "client/cache.h"
@@ -92,9 +93,10 @@ NodeCache::~NodeCache() {
 void NodeCache::on_standing() {
   if (is_active_ || context_.store.membership().members().size() < 2) return;
   is_active_ = is_outdated_ = true;
-  api::for_each(context_.store, api::kPod, {}, [&](const api::ObjectRef& pod) {
-    if (api::node_of(*pod) == node_name_) pods_.insert(cache_key(*pod));
-  });
+  api::for_each_related(context_.store, api::related(api::Relation::kPodOnNode, {node_name_}),
+                        [&](const api::ObjectRef& pod) {
+                          if (api::node_of(*pod) == node_name_) pods_.insert(cache_key(*pod));
+                        });
   timer_.save_within(kCachePodsWithin);
 }
 

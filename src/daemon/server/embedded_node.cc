@@ -19,6 +19,7 @@ EmbeddedNode::EmbeddedNode(ServerState& state, ControlPlane& control_plane)
       kubelet_(state.platform,
                control_plane.client(),
                {state.node_name(), nodeapi::ClientCertificates::kUnlessRevoked}) {
+  node_client_.show_only_pods_of(state_.node_name());
   state_.store->subscribe(*this);
 }
 
@@ -28,9 +29,10 @@ EmbeddedNode::~EmbeddedNode() {
 }
 
 Result<bool> EmbeddedNode::set_up_links() {
+  if (has_links_) return true;
   if (!state_.config.find_pod_range(*state_.store)) return false;
   TRY(node_->set_up_links(state_.layout()));
-  return true;
+  return has_links_ = true;
 }
 
 // A server on loopback is the only client of this port, which another server of the machine may
@@ -46,6 +48,10 @@ Result<> EmbeddedNode::listen() {
 
 Result<> EmbeddedNode::start() {
   Platform& platform = state_.platform;
+  if (!state_.store->is_indexed()) {  // The node finds its Pods through the index.
+    platform.clock().at_turn_end(*this);
+    return {};
+  }
   const NodeRole role{.is_server = true, .is_confirmed = confirmation_.ask()};
   TRY(node_->start(state_.layout(), {node_client_, proxy_client_, proxy_client_, health_}, role));
   node::Agent& agent = *node_->agent();

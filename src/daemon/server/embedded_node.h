@@ -24,7 +24,7 @@ class EmbeddedNode final : api::Feed, port::TurnEnd {
   // False: the Pod range is not known yet, and the node starts by itself when it is.
   Result<bool> set_up_links();
   Result<> listen();
-  Result<> start();  // after set_up_links() has returned true
+  Result<> start();  // after set_up_links() has returned true; later if the store is large
   void stop() { cache_.reset(); }
 
   LocalNode& node() { return *node_; }
@@ -44,6 +44,7 @@ class EmbeddedNode final : api::Feed, port::TurnEnd {
   StateConfirmation confirmation_;
   KubeletServer kubelet_;
   std::unique_ptr<cluster::NodeCache> cache_;
+  bool has_links_ = false;
 };
 
 }  // namespace coracle::daemon

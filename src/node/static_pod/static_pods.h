@@ -89,6 +89,12 @@ class StaticPods final : public api::Client,
                      std::string_view name) const override;
   bool lacks(const api::Kind& kind, std::string_view ns, std::string_view name) const override;
   void list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const override;
+  // Without the static Pods. Only network policies call it, for the Pods of other nodes.
+  void list_after(const api::Kind& kind,
+                  const std::string& after,
+                  api::Visitor& visitor) const override {
+    context_.client.state().list_after(kind, after, visitor);
+  }
   uint64_t version() const override { return context_.client.state().version(); }
   bool hides(const api::Object& pod) const;
 

@@ -109,7 +109,7 @@ bool PolicyEnforcer::load_peers(size_t bytes) {
   if (!loading_after_) return true;
   bytes_to_load_ = bytes;
   const std::string after = *loading_after_;
-  if (after.empty())
+  if (after.empty() && &context_.peers != &context_.client)
     state.list(api::kPod, {}, *this);
   else
     state.list_after(api::kPod, after, *this);
