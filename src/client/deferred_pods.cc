@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "client/deferred_pods.h"
 
+#include "api/pod/pod_phase.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/search.h"
@@ -9,16 +10,12 @@ namespace coracle::client {
 namespace {
 
 constexpr size_t kUndecidedMax = 128;
+constexpr size_t kUndecidedBytesMax = size_t{2} << 20;
 // More than a node runs and the cluster keeps of ended Pods together, or none would ever go.
 constexpr size_t kHeldMax = 1400;
 
 std::string name_of(std::string_view ns, std::string_view name) {
   return join({ns, "/", name});
-}
-
-bool has_ended(const api::Object& pod) {
-  const std::string_view phase = api::skim(pod.text(), {"status", "phase"});
-  return phase == "Succeeded" || phase == "Failed";
 }
 
 bool has_started(const api::Object& pod) {
@@ -27,7 +24,7 @@ bool has_started(const api::Object& pod) {
 
 // It may be running, or the scheduler has found room for it.
 bool has_a_place(const api::Object& pod) {
-  return !has_ended(pod) &&
+  return !api::has_ended(pod) &&
          (has_started(pod) || contains(pod.after_metadata(), "\"PodScheduled\""));
 }
 
@@ -42,16 +39,20 @@ bool DeferredPods::defer(const api::Object& pod, size_t held) {
 void DeferredPods::on_taken(const api::Object& pod) {
   const std::string name = name_of(pod.ns(), pod.name());
   names_.erase(name);
-  if (!has_a_place(pod) && !has_ended(pod))
-    undecided_.insert(name);
-  else
-    undecided_.erase(name);
+  forget_undecided(name);
+  if (has_a_place(pod) || api::has_ended(pod)) return;
+  undecided_[name] = pod.bytes();
+  undecided_bytes_ += pod.bytes();
 }
 
 void DeferredPods::on_gone(const api::Object& pod) {
   const std::string name = name_of(pod.ns(), pod.name());
   names_.erase(name);
-  undecided_.erase(name);
+  forget_undecided(name);
+}
+
+void DeferredPods::forget_undecided(const std::string& name) {
+  if (const auto entry = undecided_.extract(name)) undecided_bytes_ -= entry.mapped();
 }
 
 void DeferredPods::drop(const api::Key& pod) {
@@ -63,7 +64,8 @@ bool DeferredPods::contains(std::string_view ns, std::string_view name) const {
 }
 
 bool DeferredPods::has_room(size_t held, size_t fetching) const {
-  return undecided_.size() + fetching < kUndecidedMax && held + fetching < kHeldMax;
+  return undecided_.size() + fetching < kUndecidedMax && undecided_bytes_ < kUndecidedBytesMax &&
+         held + fetching < kHeldMax;
 }
 
 // It goes on after the last name while there is one namespace, whose first Pods are being fetched.

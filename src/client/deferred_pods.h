@@ -3,8 +3,8 @@
 // it rejects most of them, so it takes only a window of those that it has yet to decide on.
 #pragma once
 
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "api/client.h"
@@ -29,8 +29,11 @@ class DeferredPods {
   size_t bytes() const { return names_.bytes(); }
 
  private:
-  PackedSet names_;  // "NAMESPACE/NAME"
-  std::set<std::string> undecided_;
+  void forget_undecided(const std::string& name);
+
+  PackedSet names_;                          // "NAMESPACE/NAME"
+  std::map<std::string, size_t> undecided_;  // with their bytes
+  size_t undecided_bytes_ = 0;
   std::string next_namespace_;
   std::string after_;
 };

@@ -117,8 +117,9 @@ Result<> RemoteClient::remember() {
     if (is_server_list(*object) && !options_.is_foreign) recall_servers(*object);
     if (&object->kind() != &api::kPod) continue;
     json::Tree tree;
-    add_needs(object->parse(tree),
-              needs_[{std::string(object->ns()), std::string(object->name())}]);
+    std::set<api::Key> needs;
+    add_needs(object->parse(tree), needs);
+    needs_.set({std::string(object->ns()), std::string(object->name())}, std::move(needs));
   }
   cache_.doubt_all();
   for (const auto& each : base_)
@@ -146,7 +147,7 @@ void RemoteClient::tell(std::optional<api::Change> change) {
   for (size_t i = 0; i < feeds_.size(); ++i)
     feeds_[i]->on_change(*change);
   plan_save(*change);
-  if (may_change_volume_needs(*change, options_.node_name)) {
+  if (may_change_volume_needs(state(), *change, options_.node_name)) {
     needs_changed_ = true;
     ports_.clock.at_turn_end(*this);
   }
@@ -402,8 +403,7 @@ void RemoteClient::on_gone(Reflector&, const api::Object& last) {
   if (&last.kind() == &api::kPod) {
     cache_.deferred_pods().on_gone(last);
     held_.erase(name);
-    needs_.erase(name);
-    needs_changed_ = true;
+    needs_changed_ |= needs_.erase(name);
     ports_.clock.at_turn_end(*this);
   }
   tell(cache_.remove({&last.kind(), name.first, name.second}, last.version()));
@@ -431,7 +431,7 @@ void RemoteClient::forget_all_but(Reflector& from, uint64_t version) {
     const bool is_gone = selection.kind == &api::kPod && !followed.seen.contains(pod.first);
     if (is_gone) {
       cache_.deferred_pods().on_gone(*pod.second);
-      needs_.erase(pod.first);
+      needs_changed_ |= needs_.erase(pod.first);
     }
     return is_gone;
   });
@@ -439,8 +439,7 @@ void RemoteClient::forget_all_but(Reflector& from, uint64_t version) {
   for (const api::ObjectRef& object : gone) {
     if (&object->kind() == &api::kPod) {
       cache_.deferred_pods().on_gone(*object);
-      needs_.erase({std::string(object->ns()), std::string(object->name())});
-      needs_changed_ = true;
+      needs_changed_ |= needs_.erase({std::string(object->ns()), std::string(object->name())});
     }
     // A read that found nothing has no version of its own.
     const uint64_t until = selection.every.ns > 0 ? 0 : version;
@@ -495,14 +494,12 @@ void RemoteClient::take_pod(api::ObjectRef pod) {
     json::Tree tree;
     add_needs(pod->parse(tree), needs);
   }
-  std::set<api::Key>& known = needs_[name];
-  if (known != needs) {
-    known = std::move(needs);
+  if (needs_.set(name, std::move(needs))) {
     needs_changed_ = true;
     settle_needs();
   }
   const bool shown = static_cast<bool>(cache_.get(api::kPod, name.first, name.second));
-  if (shown || may_show(known)) {
+  if (shown || may_show(needs_.by_pod().find(name)->second)) {
     held_.erase(name);
     return tell(cache_.put(pod));
   }
@@ -524,7 +521,7 @@ bool RemoteClient::may_show(const std::set<api::Key>& needs) const {
 void RemoteClient::show_held() {
   std::vector<api::ObjectRef> ready;
   for (const auto& [name, pod] : held_) {
-    if (may_show(needs_[name])) ready.push_back(pod);
+    if (may_show(needs_.by_pod().find(name)->second)) ready.push_back(pod);
   }
   for (const api::ObjectRef& pod : ready) {
     held_.erase({std::string(pod->ns()), std::string(pod->name())});
@@ -535,9 +532,7 @@ void RemoteClient::show_held() {
 void RemoteClient::settle_needs() {
   if (!needs_changed_) return;
   needs_changed_ = false;
-  std::set<api::Key> wanted;
-  for (const auto& [pod, needs] : needs_)
-    wanted.insert(needs.begin(), needs.end());
+  std::set<api::Key> wanted = needs_.all();
   if (options_.is_foreign) add_bound_volumes(cache_, wanted);
   add_volume_needs(cache_, options_.node_name, wanted);
   for (auto at = needed_.begin(); at != needed_.end();) {

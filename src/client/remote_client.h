@@ -16,6 +16,7 @@
 #include "client/cache.h"
 #include "client/calls.h"
 #include "client/link.h"
+#include "client/pod_needs.h"
 #include "client/reflector.h"
 #include "client/save_timer.h"
 #include "client/server_probe.h"
@@ -168,7 +169,7 @@ class RemoteClient final : public api::Client,
   std::vector<api::Feed*> feeds_;
   std::vector<std::unique_ptr<Followed>> base_;
   std::map<api::Key, std::unique_ptr<Followed>> needed_;
-  std::map<Name, std::set<api::Key>> needs_;                    // by Pod
+  PodNeeds needs_;
   std::map<Name, api::ObjectRef> held_;                         // Pods that wait for what they name
   std::map<api::Key, std::unique_ptr<Followed>> fetched_pods_;  // deferred ones, each read once
   Calls calls_;

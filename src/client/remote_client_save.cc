@@ -50,7 +50,7 @@ void RemoteClient::plan_save(const api::Change& change) {
 bool RemoteClient::is_needed_offline(const api::Object& object) const {
   if (api::is_image_policy(object)) return true;
   const api::Key key{&object.kind(), std::string(object.ns()), std::string(object.name())};
-  return std::ranges::any_of(needs_, [&](const auto& pod) {
+  return std::ranges::any_of(needs_.by_pod(), [&](const auto& pod) {
     return pod.second.contains(key) && !unsaved_pods_.contains(pod.first) &&
            cache_.get(api::kPod, pod.first.first, pod.first.second);
   });

@@ -17,6 +17,16 @@ std::string_view attached_volumes(const api::ObjectRef& node) {
   return node ? api::skim_value(node->text(), {"status", "volumesAttached"}) : std::string_view();
 }
 
+// The cache has only the claims of this node's Pods.
+bool concerns(const api::State& state, const api::ObjectRef& volume, std::string_view node) {
+  if (!volume || api::skim_value(volume->text(), {"spec", "csi"}).empty()) return false;
+  if (const auto record = api::replication_of(*volume); record && record->on(node) != nullptr)
+    return true;
+  const api::Key claim = referenced_key(api::kPersistentVolumeClaim,
+                                        api::skim_value(volume->text(), {"spec", "claimRef"}));
+  return static_cast<bool>(state.get(*claim.kind, claim.ns, claim.name));
+}
+
 }  // namespace
 
 void add_volume_needs(const api::State& state, std::string_view node, std::set<api::Key>& wanted) {
@@ -44,10 +54,12 @@ void add_volume_needs(const api::State& state, std::string_view node, std::set<a
   }
 }
 
-bool may_change_volume_needs(const api::Change& change, std::string_view node) {
+bool may_change_volume_needs(const api::State& state,
+                             const api::Change& change,
+                             std::string_view node) {
   const api::Object& object = *change.after;
   if (&object.kind() == &api::kPersistentVolume)
-    return !api::skim_value(object.text(), {"spec", "csi"}).empty();
+    return concerns(state, change.before, node) || concerns(state, change.after, node);
   return &object.kind() == &api::kNode && object.name() == node &&
          attached_volumes(change.before) != attached_volumes(change.after);
 }

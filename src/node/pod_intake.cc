@@ -14,6 +14,8 @@ namespace coracle::node {
 
 namespace {
 
+constexpr size_t kArrivalsMax = 256;
+
 bool has_name_of(const PodRecord& record, std::string_view ns, std::string_view name) {
   return record.name == name && record.ns == ns;
 }
@@ -24,17 +26,21 @@ bool uses_node(const PodActor& pod) {
   if (!pod.object() || record.gone || record.phase >= Phase::kEnded ||
       record.reason == kPreemptedReason)
     return false;
-  const std::string_view phase = api::skim(pod.object()->text(), {"status", "phase"});
-  return phase != "Succeeded" && phase != "Failed";
+  return !api::has_ended(*pod.object());
 }
 
 }  // namespace
 
 // New ones find the place that the others leave.
 void PodIntake::take_all() {
+  size_t admitted = 0;
   for (const bool known : {true, false}) {
     api::for_each(node_.client.state(), api::kPod, {}, [&](const api::ObjectRef& pod) {
-      if ((node_.pods.find(pod->uid()) != nullptr) == known) take(pod);
+      if ((node_.pods.find(pod->uid()) != nullptr) != known) return;
+      if (known || !node_.pods.is_ours(*pod) || ++admitted <= kArrivalsMax)
+        take(pod);
+      else
+        enqueue(*pod);
     });
   }
 }
@@ -54,15 +60,33 @@ void PodIntake::take(const api::ObjectRef& pod) {
 void PodIntake::take_changed(const api::ObjectRef& pod) {
   if (node_.pods.find(pod->uid()) != nullptr || !node_.pods.is_ours(*pod)) return take(pod);
   end_namesakes(*pod);
-  PodName name(pod->ns(), pod->name());
-  if (std::ranges::count(arrivals_, name) == 0) arrivals_.push_back(std::move(name));
+  enqueue(*pod);
+}
+
+void PodIntake::enqueue(const api::Object& pod) {
+  PodName name(pod.ns(), pod.name());
+  if (arrivals_.size() >= kArrivalsMax)
+    late_arrivals_.insert(join({name.first, "/", name.second}));
+  else if (std::ranges::count(arrivals_, name) == 0)
+    arrivals_.push_back(std::move(name));
   node_.steps.add(*this);
 }
 
-StepQueue::Cost PodIntake::step() {
+PodName PodIntake::next_arrival() {
+  if (const PackedSet::Cursor late = late_arrivals_.lower_bound({})) {
+    const std::string text = *late;
+    late_arrivals_.erase(text);
+    const size_t slash = text.find('/');
+    arrivals_.emplace_back(text.substr(0, slash), text.substr(slash + 1));
+  }
   ASSERT(!arrivals_.empty());
-  const PodName name = std::move(arrivals_.front());
+  PodName name = std::move(arrivals_.front());
   arrivals_.pop_front();
+  return name;
+}
+
+StepQueue::Cost PodIntake::step() {
+  const PodName name = next_arrival();
   if (!arrivals_.empty()) node_.steps.add(*this);
   if (const api::ObjectRef pod = node_.client.state().get(api::kPod, name.first, name.second))
     take(pod);

@@ -5,6 +5,7 @@
 
 #include <deque>
 
+#include "base/packed_set.h"
 #include "node/eviction/evictor.h"
 #include "node/static_pod/static_manifests.h"
 #include "node/surroundings.h"
@@ -24,6 +25,8 @@ class PodIntake final : StepQueue::Member {
  private:
   StepQueue::Cost step() override;
   void take(const api::ObjectRef& pod);
+  void enqueue(const api::Object& pod);
+  PodName next_arrival();
   void admit(const api::ObjectRef& pod);
   void reject_unfit(const api::Object& pod, json::Node root, PodRecord& record);
   void end_namesakes(const api::Object& pod);
@@ -31,6 +34,7 @@ class PodIntake final : StepQueue::Member {
   Surroundings& node_;
   const Evictor& evictor_;
   std::deque<PodName> arrivals_;  // Pods that wait for their admission
+  PackedSet late_arrivals_;       // "NAMESPACE/NAME" of those for which arrivals_ has no room
 };
 
 }  // namespace coracle::node
