@@ -59,6 +59,7 @@ struct Budget {
   Pool reviews;         // of clients of the kubelet port, in progress
   Pool sessions;        // exec, attach and port-forward on the kubelet port, by the Pod's namespace
   Pool logs;            // likewise
+  Pool probe_commands;  // that run, by the Pod's namespace
   Pool dns_queries;     // being forwarded, by the Pod's address
 };
 

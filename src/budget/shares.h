@@ -41,7 +41,7 @@ inline constexpr ShareRow kShareRows[] = {
     {"queues", 2, 0},      // of the controllers
     {"scheduler", 3, 0},   // also what the controllers keep of Nodes
     {"objects", 0, 24},    // an agent's cache
-    {"children", 8, 8},    // plugins
+    {"children", 8, 8},    // plugins, commands and probes
 };
 
 class Shares {
@@ -61,6 +61,28 @@ class Shares {
   uint64_t ram_bytes_ = 0;
   bool is_server_ = false;
   std::array<size_t, std::size(kShareRows)> used_{};
+};
+
+// What child processes take, as measured on x86-64 with their page tables.
+inline constexpr size_t kContainerCommandBytes = size_t{512} << 10;  // the runtime's process
+inline constexpr size_t kRemoteCommandBytes = size_t{1} << 20;
+inline constexpr size_t kPluginBytes = size_t{3} << 20;  // the network plugins of one Pod
+
+// Counts a child process in its share while this exists.
+class ChildCharge {
+ public:
+  ChildCharge(Shares& shares, size_t bytes) : shares_(shares), bytes_(bytes) {
+    shares.set_used(Component::kChildren, shares.used_by(Component::kChildren) + bytes);
+  }
+  ~ChildCharge() {
+    shares_.set_used(Component::kChildren, shares_.used_by(Component::kChildren) - bytes_);
+  }
+  ChildCharge(const ChildCharge&) = delete;
+  ChildCharge& operator=(const ChildCharge&) = delete;
+
+ private:
+  Shares& shares_;
+  const size_t bytes_;
 };
 
 }  // namespace coracle::budget

@@ -7,6 +7,7 @@
 
 #include "api/commands/remote_commands.h"
 #include "base/bytes.h"
+#include "budget/budget.h"
 #include "config/option_values.h"
 #include "daemon/commands/command_session.h"
 
@@ -74,6 +75,7 @@ class CommandProcesses::Child final : public port::ProcessEvents, public Command
   }
 
   CommandProcesses& owner_;
+  const budget::ChildCharge charge_{owner_.machine_.budget().shares, budget::kRemoteCommandBytes};
 };
 
 CommandProcesses::CommandProcesses(port_linux::Machine& machine, const Config& config)

@@ -14,8 +14,6 @@
 namespace coracle::node {
 namespace {
 
-// The plugins of one Pod. Those that hang, as for a DHCP server that is off, keep it all.
-constexpr size_t kPluginBytes = size_t{3} << 20;
 constexpr size_t kJobsMin = 2;
 constexpr size_t kJobsMax = 12;
 constexpr size_t kJobsOfAKindMax = 4;
@@ -207,7 +205,7 @@ void Attachments::on_alarm(port::Timer&) {
   const Mono now = clock_.now();
   const size_t share =
       shares_ != nullptr ? shares_->bytes_of(budget::Component::kChildren) : SIZE_MAX;
-  const size_t jobs_max = std::clamp(share / kPluginBytes, kJobsMin, kJobsMax);
+  const size_t jobs_max = std::clamp(share / budget::kPluginBytes, kJobsMin, kJobsMax);
   std::multiset<std::string> running;
   for (auto at = entries_.begin(); at != entries_.end();) {
     Entry& entry = at->second;
@@ -239,8 +237,13 @@ void Attachments::on_alarm(port::Timer&) {
     entry.queue = queues_.create("cni", port::Priority::kNormal);
     entry.queue->submit(entry.job, std::make_unique<Job>(*this, uid, entry));
   }
+  const auto daemons = std::ranges::count_if(entries_, [](const auto& each) {
+    const Entry& entry = each.second;
+    return entry.outcome && *entry.outcome && contains(**entry.outcome, kDhcpSocket);
+  });
   if (shares_ != nullptr)
-    shares_->set_used(budget::Component::kChildren, running.size() * kPluginBytes);
+    charge_.emplace(*shares_,
+                    (running.size() + static_cast<size_t>(daemons)) * budget::kPluginBytes);
   if (again) schedule(*again);
 }
 

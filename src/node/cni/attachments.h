@@ -78,6 +78,7 @@ class Attachments final : port::Alarm {
   port::Clock& clock_;
   port::JobQueues& queues_;
   budget::Shares* shares_ = nullptr;
+  std::optional<budget::ChildCharge> charge_;  // for the plugins and DHCP daemons that run
   const api::State* state_ = nullptr;
   Listener* listener_ = nullptr;
   std::unique_ptr<port::Timer> timer_;

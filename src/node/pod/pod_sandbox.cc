@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "node/network/pod_network.h"
+#include "node/pod/counted_command.h"
 #include "node/pod/pod_files.h"
 #include "node/runtime/command.h"
 #include "node/runtime/container_paths.h"
@@ -249,9 +250,11 @@ Result<std::unique_ptr<port::Command>> PodSandbox::exec(const api::PodCommand& c
                                                         port::CommandEvents& events) {
   TRY(check_running(command.container));
   const ContainerState& state = *record_.find(command.container);
-  return exec_in(*sandbox_,
-                 {state.id(), state.directory(), command.words, command.input, command.terminal},
-                 events);
+  return counted(
+      exec_in(*sandbox_,
+              {state.id(), state.directory(), command.words, command.input, command.terminal},
+              events),
+      node_.ports.budget.shares);
 }
 
 // For probes and hooks; a container that is still at its postStart hook is run in all the same.
@@ -264,10 +267,12 @@ Result<std::unique_ptr<port::Command>> PodSandbox::run_in(size_t container,
   if (node_.health.disk_blocks_callers())  // crun would hang beyond the reach of SIGKILL
     return fail(Code::kUnavailable, "the data disk of the node does not respond");
   const ContainerState& state = record_.containers[container];
-  return exec_in(
-      *sandbox_,
-      {.id = state.id(), .directory = state.directory(), .words = words, .timeout = timeout},
-      events);
+  return counted(
+      exec_in(
+          *sandbox_,
+          {.id = state.id(), .directory = state.directory(), .words = words, .timeout = timeout},
+          events),
+      node_.ports.budget.shares);
 }
 
 Result<std::unique_ptr<port::Command>> PodSandbox::attach(const api::PodCommand& command,
@@ -301,7 +306,8 @@ AttemptPlace PodSandbox::attempt_place(size_t container) {
           runner,
           container,
           &node_.ports.budget.memory,
-          budget::namespace_owner(record_.ns)};
+          budget::namespace_owner(record_.ns),
+          &node_.ports.budget.probe_commands};
 }
 
 }  // namespace coracle::node

@@ -56,6 +56,7 @@ struct AttemptPlace {
   size_t container = 0;
   budget::Pool* memory = nullptr;  // for an HTTP answer
   budget::Owner owner = {};
+  budget::Pool* probe_commands = nullptr;  // null: any number may run at once
 };
 
 // Destroying it gives up.

@@ -43,12 +43,22 @@ Probe::Probe(json::Node container, ProbePlace place, ProbeListener& listener)
 
 void Probe::set_paused(bool is_paused) {
   is_paused_ = is_paused;
-  if (is_paused) attempt_.reset();
+  if (!is_paused) return;
+  attempt_.reset();
+  turn_.close();
 }
 
 void Probe::on_alarm(port::Timer&) {
   timer_->arm(place_.attempt.clock.now() + period_);
-  if (attempt_ != nullptr || is_paused_) return;
+  if (attempt_ != nullptr || is_paused_ || turn_.is_waiting()) return;
+  if (budget::Pool* commands = place_.attempt.probe_commands;
+      commands != nullptr && deed_.way == Way::kCommand)
+    turn_.open(*commands, place_.attempt.owner);
+  if (turn_.request(1, *this, std::nullopt)) begin();
+}
+
+// The time-out counts from here, so a probe does not fail because it had to wait for others.
+void Probe::begin() {
   Attempt::Done& done = *this;
   attempt_ = begin_attempt(place_.attempt, deed_, timeout_, done);
 }
@@ -56,6 +66,7 @@ void Probe::on_alarm(port::Timer&) {
 void Probe::on_attempt(bool ok, std::string_view why) {
   const std::string message(why);
   attempt_.reset();
+  turn_.close();
   ++(ok ? successes_ : failures_);
   run_ = ok ? std::max<int64_t>(run_, 0) + 1 : std::min<int64_t>(run_, 0) - 1;
   const int verdict = run_ >= successes_needed_ ? 1 : -run_ >= failures_needed_ ? -1 : verdict_;

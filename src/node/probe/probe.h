@@ -34,7 +34,7 @@ struct ProbePlace {
   std::string ip;
 };
 
-class Probe final : Attempt::Done, port::Alarm {
+class Probe final : Attempt::Done, port::Alarm, budget::Waiter {
  public:
   Probe(json::Node container, ProbePlace place, ProbeListener& listener);
   // A pause ends the attempt that is under way, and leaves the verdict and the counts as they are.
@@ -47,6 +47,9 @@ class Probe final : Attempt::Done, port::Alarm {
 
  private:
   void on_alarm(port::Timer& timer) override;
+  void on_granted(budget::Reservation&) override { begin(); }
+  void on_refused(budget::Reservation&, const Error&) override {}  // It waits without a limit.
+  void begin();
   void on_attempt(bool ok, std::string_view why) override;
 
   ProbePlace place_;
@@ -60,7 +63,8 @@ class Probe final : Attempt::Done, port::Alarm {
   uint64_t successes_ = 0;
   uint64_t failures_ = 0;
   bool is_paused_ = false;
-  int verdict_ = 0;  // 0: none yet
+  int verdict_ = 0;           // 0: none yet
+  budget::Reservation turn_;  // of a command
   std::unique_ptr<Attempt> attempt_;
   std::unique_ptr<port::Timer> timer_;
 };

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/pod/counted_command.h"
+
+namespace coracle::node {
+namespace {
+
+class CountedCommand final : public port::Command {
+ public:
+  CountedCommand(std::unique_ptr<port::Command> command, budget::Shares& shares)
+      : command_(std::move(command)),
+        charge_(shares, budget::kContainerCommandBytes) {}
+
+  void send(std::string bytes) override { command_->send(std::move(bytes)); }
+  void close_input() override { command_->close_input(); }
+  size_t queued() const override { return command_->queued(); }
+  void resize(uint16_t columns, uint16_t rows) override { command_->resize(columns, rows); }
+  void pause_output(bool paused) override { command_->pause_output(paused); }
+
+ private:
+  const std::unique_ptr<port::Command> command_;
+  const budget::ChildCharge charge_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<port::Command>> counted(Result<std::unique_ptr<port::Command>> command,
+                                               budget::Shares& shares) {
+  if (!command) return command;
+  return std::unique_ptr<port::Command>(
+      std::make_unique<CountedCommand>(std::move(*command), shares));
+}
+
+}  // namespace coracle::node

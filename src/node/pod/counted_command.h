@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A command in a container has a process of the runtime beside it, which counts as the daemon's
+// child.
+#pragma once
+
+#include <memory>
+
+#include "base/result.h"
+#include "budget/shares.h"
+#include "port/sandbox.h"
+
+namespace coracle::node {
+
+Result<std::unique_ptr<port::Command>> counted(Result<std::unique_ptr<port::Command>> command,
+                                               budget::Shares& shares);
+
+}  // namespace coracle::node
