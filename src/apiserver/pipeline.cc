@@ -49,6 +49,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/metrics.h"
+#include "base/search.h"
 #include "budget/request_scope.h"
 
 namespace coracle::apiserver {
@@ -109,6 +110,14 @@ Result<Next> reserve_stage(Parts&, Exchange& exchange) {
   return charges != nullptr ? charges->reserve() : Next::kGoOn;
 }
 
+// Any answer but the stored JSON is made from a parsed copy.
+size_t answer_bytes(const Request& request, std::string_view text) {
+  const std::string_view accepted = request.http.header("accept");
+  const bool is_parsed =
+      request.twin != nullptr || contains(accepted, "as=") || contains(accepted, "protobuf");
+  return text.size() + (is_parsed ? estimated_tree_bytes(text) : 0);
+}
+
 Result<Next> read_object(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   if (const std::string& wanted = request.options.resource_version; !wanted.empty()) {
@@ -123,7 +132,8 @@ Result<Next> read_object(Parts& parts, Exchange& exchange) {
     return not_found(qualified_resource(request.group, request.resource), request.name);
   }
   http::Response* response = exchange.response();
-  if (response != nullptr && !response->reserve(object->text().size())) return Next::kDone;
+  if (response != nullptr && !response->reserve(answer_bytes(request, object->text())))
+    return Next::kDone;
   exchange.reply({200, std::move(object), {}});
   return Next::kDone;
 }
@@ -271,7 +281,6 @@ Result<Next> track_stage(Parts& parts, Exchange& exchange) {
   } else if (request.verb == Verb::kCreate && !request.connects() && has_reviewers(parts)) {
     track_body(parts, request, reviewed_type(request, requested_resource(request)));
   }
-  if (Charges* charges = exchange.charges()) charges->hold_trees();
   return Next::kGoOn;
 }
 
@@ -459,8 +468,9 @@ void Pipeline::run(Exchange& exchange, size_t at) {
   for (; at < std::size(kStages); ++at) {
     exchange.stage = at;
     Result<Next> next = kStages[at].run(parts_, exchange);
+    if (next && *next == Next::kDone) return;
+    if (scope && at >= stage("decode")) exchange.charges()->hold_trees();
     if (!next) return refuse(exchange, std::move(next).error());
-    if (*next == Next::kDone) return;
   }
 }
 

@@ -124,12 +124,16 @@ void ResidentObjects::Totals::subtract(std::string_view ns, size_t bytes) {
   if (own->second == 0) by_namespace.erase(own);
 }
 
-ResidentObjects::Totals ResidentObjects::count(const Group& group) const {
+ResidentObjects::Totals ResidentObjects::count(const Group& group, budget::Pool& memory) const {
+  constexpr size_t kRowCopies = 4;  // as stored, unpacked, as an object, and the next row
+  budget::Reservation reading;
+  reading.open(memory, budget::reserved_owner("system:apiserver"));
   Totals totals;
   totals.counted_at = store_.version();
   for (const api::Kind* kind : group.kinds) {
     if (kind == nullptr) break;
     api::for_each(store_, *kind, {}, [&](const api::ObjectRef& object) {
+      reading.force(std::max(reading.amount(), kRowCopies * object->text().size()));
       totals.add(object->ns(), group.size_of(object->text()));
     });
   }
@@ -157,7 +161,7 @@ Result<> ResidentObjects::admit(const Parts& parts, const Request& request) {
   if (after <= before) return {};
   if (totals_.empty()) store_.subscribe(*this);
   const auto [entry, is_new] = totals_.try_emplace(group);
-  if (is_new) entry->second = count(*group);
+  if (is_new) entry->second = count(*group, parts.budget.memory);
   const Totals& totals = entry->second;
   const uint64_t added = after - before;
   const auto own = totals.by_namespace.find(request.ns);

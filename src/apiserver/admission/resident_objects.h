@@ -7,6 +7,7 @@
 #include <string>
 
 #include "apiserver/request.h"
+#include "budget/pool.h"
 #include "store/store.h"
 
 namespace coracle::apiserver {
@@ -36,7 +37,7 @@ class ResidentObjects final : api::Feed {
 
   static const Group* group_of(const api::Kind& kind);
   void on_change(const api::Change& change) override;
-  Totals count(const Group& group) const;
+  Totals count(const Group& group, budget::Pool& memory) const;
 
   store::Store& store_;
   std::map<const Group*, Totals> totals_;  // from the first write to a group on
