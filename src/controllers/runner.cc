@@ -561,6 +561,7 @@ void Runner::finish(Run run) {
 void Runner::retry(const Task& task, std::optional<Refusal> refusal, bool may_succeed_soon) {
   queue_retries.add({task.controller->name});
   if (failures_.bytes() > queue_bytes_max_ / 4 && !failures_.contains(task)) {
+    if (!refusal && may_succeed_soon) return delay(task, seconds(1));  // It has only lost a race.
     // So many have failed that one later pass retries them, or they would keep the server busy.
     const Mono now = clock_.now();
     std::optional<Mono>& at = loads_[task.controller].retry_pass_at;
