@@ -74,10 +74,10 @@ void PodIntake::enqueue(const api::Object& pod) {
 
 PodName PodIntake::next_arrival() {
   if (const PackedSet::Cursor late = late_arrivals_.lower_bound({})) {
-    const std::string text = *late;
-    late_arrivals_.erase(text);
-    const size_t slash = text.find('/');
-    arrivals_.emplace_back(text.substr(0, slash), text.substr(slash + 1));
+    const size_t slash = (*late).find('/');
+    const PodName& name =
+        arrivals_.emplace_back((*late).substr(0, slash), (*late).substr(slash + 1));
+    late_arrivals_.erase(join({name.first, "/", name.second}));
   }
   ASSERT(!arrivals_.empty());
   PodName name = std::move(arrivals_.front());
