@@ -31,6 +31,11 @@ def labelled(number, _argument):
     return "pods", {"metadata": metadata, "spec": {"schedulerName": "none", "containers": [CONTAINER]}}
 
 
+def widget(_number, _argument):
+    """The caller defines the kind."""
+    return "widgets", {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {}}
+
+
 def create(server, path, body):
     """Returns the refusal, if there is one."""
     for _ in range(60):
@@ -48,7 +53,7 @@ def create(server, path, body):
 
 
 def main(address, namespace, shape, count, argument=None):
-    make = {each.__name__: each for each in (owned, pending, bound, labelled)}[shape]
+    make = {each.__name__: each for each in (owned, pending, bound, labelled, widget)}[shape]
     tls, refusals = context(), []
 
     def write(first):
@@ -56,7 +61,8 @@ def main(address, namespace, shape, count, argument=None):
         for number in range(first, int(count), WRITERS):
             resource, body = make(number, argument)
             body["metadata"].setdefault("name", f"{shape}-{number}")
-            if refusal := create(server, f"/api/v1/namespaces/{namespace}/{resource}", body):
+            prefix = "/apis/" + body["apiVersion"] if "apiVersion" in body else "/api/v1"
+            if refusal := create(server, f"{prefix}/namespaces/{namespace}/{resource}", body):
                 refusals.append(refusal)
             if refusals:
                 break

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/memory/largest_kind.h"
 
+#include <set>
+#include <vector>
+
+#include "api/crd/custom_kinds.h"
 #include "base/bytes.h"
 
 namespace coracle::daemon {
@@ -12,6 +16,16 @@ uint64_t count_of(const store::Store& store, const api::Kind& kind, std::string_
   const Result<uint64_t> count =
       store.count(join({api::storage_prefix(kind), ns, ns.empty() ? "" : "/"}), {});
   return count ? *count : 0;
+}
+
+// The versions of a custom resource share their objects.
+std::vector<const api::Kind*> stored_kinds() {
+  std::vector<const api::Kind*> kinds(api::all_kinds().begin(), api::all_kinds().end());
+  std::set<std::string> resources;
+  for (const api::Kind* kind : api::custom_kinds()) {
+    if (resources.insert(api::group_resource(*kind)).second) kinds.push_back(kind);
+  }
+  return kinds;
 }
 
 class FullestNamespace final : public api::Visitor {
@@ -39,7 +53,7 @@ ObjectCounts count_objects(const store::Store& store) {
   ObjectCounts counts;
   const api::Kind* largest = &api::kPod;
   uint64_t most = 0;
-  for (const api::Kind* kind : api::all_kinds()) {
+  for (const api::Kind* kind : stored_kinds()) {
     const uint64_t count = kind == &api::kEvent ? 0 : count_of(store, *kind, {});
     counts.all += count;
     if (count > most) std::tie(largest, most) = std::tie(kind, count);

@@ -32,17 +32,21 @@ kill_for_memory() {
   eventually 10 daemon_gone 6
 }
 k create namespace cause
-many cause pending 300
+k create -f - <<< '{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: widgets.example.com},
+  spec: {group: example.com, scope: Namespaced, names: {plural: widgets, kind: Widget},
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]}}'
+k wait --for condition=Established crd/widgets.example.com
+many cause widget 300
 kill_for_memory
 start
 contains metrics "$(metrics)" 'coracle_node_problem{condition="ControllersPaused"} 0'
 kill_for_memory
 start
 eventually_equal 20 True node_condition 6 ControllersPaused
-contains "the message" "$(node_condition 6 ControllersPaused message)" "in the namespace cause"
+contains "the message" "$(node_condition 6 ControllersPaused message)" "300 widgets.example.com, 300 of them in the namespace cause"
 k create deployment waiting --image coracle.local/demo:1
 sleep 2
 equal ReplicaSets "$(k get replicasets -o name)" ""
-k delete --raw /api/v1/namespaces/cause/pods > /dev/null
+k delete --raw /apis/example.com/v1/namespaces/cause/widgets > /dev/null
 eventually_equal 40 False node_condition 6 ControllersPaused
 eventually 20 prints waiting k get replicasets -o name
