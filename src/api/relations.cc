@@ -148,10 +148,36 @@ Related free_by_size(json::Node object, std::string_view access_mode, unsigned s
                   access_mode, std::to_string(size)});
 }
 
-// Claims without a selector find it by its size, and others also by its labels.
+// Each node that reaches the volume is at one of these.
+std::vector<VolumeLocation> locations_of(json::Node volume) {
+  constexpr size_t kLocationsMax = 8;
+  std::vector<VolumeLocation> locations;
+  for (const json::Node term : volume["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"]) {
+    json::Node chosen;
+    for (const json::Node each : term["matchExpressions"]) {
+      if (each["operator"].string() == "In" &&
+          (!chosen || each["key"].string() == "kubernetes.io/hostname"))
+        chosen = each;
+    }
+    if (!chosen || locations.size() + chosen["values"].size() > kLocationsMax)
+      return {VolumeLocation()};
+    for (const json::Node value : chosen["values"])
+      locations.push_back({std::string(chosen["key"].string()), std::string(value.string())});
+  }
+  if (locations.empty()) locations.emplace_back();
+  return locations;
+}
+
+// Claims find it by its size, the scheduler also by its location, and selectors by its labels.
 void add_free_volume(const Object& object, json::Node volume, Groups& groups) {
-  for (const json::Node mode : volume["spec"]["accessModes"])
-    groups.push_back(free_by_size(volume, mode.string(), size_class(volume["spec"]["capacity"])));
+  const std::vector<VolumeLocation> locations = locations_of(volume);
+  for (const json::Node mode : volume["spec"]["accessModes"]) {
+    const Related group =
+        free_by_size(volume, mode.string(), size_class(volume["spec"]["capacity"]));
+    groups.push_back(group);
+    for (const VolumeLocation& location : locations)
+      groups.push_back(at_location(group, location));
+  }
   add_labels(Relation::kFreeVolume, object, groups);
 }
 
@@ -216,13 +242,6 @@ Groups selectors_of_values(const Kind& kind,
   sort(groups);
   groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
   return groups;
-}
-
-size_t count_in(const State& state, const Groups& groups, size_t limit) {
-  size_t count = 0;
-  for (const Related group : groups)
-    count += count_related(state, group, limit - count);
-  return count;
 }
 
 }  // namespace
@@ -322,7 +341,7 @@ std::vector<Related> by_labels(const State& state,
   if (choices.empty()) return {related(relation, {kind.name, ns})};
   for (size_t limit = 16; choices.size() > 1; limit *= 8) {
     for (Groups& groups : choices) {
-      if (count_in(state, groups, limit) < limit) return std::move(groups);
+      if (count_related(state, groups, limit) < limit) return std::move(groups);
     }
   }
   return std::move(choices.front());
@@ -346,10 +365,27 @@ std::vector<Related> free_volumes_for(const State& state, json::Node claim) {
     return by_labels(state, Relation::kFreeVolume, kPersistentVolume, {}, selector);
   if (count_related(state, related(Relation::kFreeVolume, {kPersistentVolume.name, {}}), 1) == 0)
     return {};
+  return free_volumes_by_size(claim);
+}
+
+std::vector<Related> free_volumes_by_size(json::Node claim) {
+  const json::Node spec = claim["spec"];
   Groups groups;
   for (unsigned size = size_class(spec["resources"]["requests"]); size < 64; ++size)
     groups.push_back(free_by_size(claim, spec["accessModes"].first().string(), size));
   return groups;
+}
+
+Related at_location(Related group, const VolumeLocation& location) {
+  return related(Relation::kFreeVolume,
+                 {std::to_string(static_cast<uint64_t>(group)), location.label, location.value});
+}
+
+size_t count_related(const State& state, const std::vector<Related>& groups, size_t limit) {
+  size_t count = 0;
+  for (const Related group : groups)
+    count += count_related(state, group, limit - count);
+  return count;
 }
 
 size_t count_related(const State& state, Related group, size_t limit) {

@@ -7,6 +7,8 @@
 
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -71,8 +73,19 @@ std::vector<Related> selectors_of(const Kind& kind, std::string_view ns, json::N
 // The groups that together hold the free volumes that may fit the claim, those of smaller volumes
 // first.
 std::vector<Related> free_volumes_for(const State& state, json::Node claim);
+std::vector<Related> free_volumes_by_size(json::Node claim);  // likewise, ignoring its selector
 
-size_t count_related(const State& state, Related group, size_t limit);  // stops at `limit`
+// A label that a node must have to reach a volume. It is empty if no such label is known.
+struct VolumeLocation {
+  std::string label;
+  std::string value;
+  auto operator<=>(const VolumeLocation&) const = default;
+};
+Related at_location(Related group, const VolumeLocation& location);  // of free_volumes_by_size()
+
+// Both stop at `limit`.
+size_t count_related(const State& state, Related group, size_t limit);
+size_t count_related(const State& state, const std::vector<Related>& groups, size_t limit);
 
 // `f` takes a Key, and returns false to stop. `after` is the last key of an earlier call, or null.
 template <class F>
@@ -110,6 +123,31 @@ bool for_each_related(const State& state, Related group, F&& f) {
   } each(f);
   list_related(state, group, each);
   return each.is_complete;
+}
+
+// Claims that are handled together would all take the first of many equal volumes, and all but one
+// would have to try again. So each begins at a place of its own, which `seed` chooses.
+template <class F>
+void for_each_spread(const State& state, Related group, std::string_view seed, F visit) {
+  constexpr size_t kFewObjects = 16;
+  constexpr size_t kBatch = 256;
+  std::vector<Key> keys;
+  for (std::optional<Key> after; !after || keys.size() == kBatch;) {
+    keys.clear();
+    for_each_related_key(state, group, after ? &*after : nullptr, [&keys](const Key& key) {
+      keys.push_back(key);
+      return keys.size() < kBatch;
+    });
+    if (keys.empty()) return;
+    const size_t first =
+        keys.size() > kFewObjects ? std::hash<std::string_view>()(seed) % kBatch : 0;
+    for (size_t i = 0; i < keys.size(); ++i) {
+      const Key& key = keys[(first + i) % keys.size()];
+      const ObjectRef object = state.get(*key.kind, key.ns, key.name);
+      if (object && !visit(object)) return;
+    }
+    after = keys.back();
+  }
 }
 
 }  // namespace coracle::api

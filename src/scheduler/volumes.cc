@@ -4,11 +4,9 @@
 #include <algorithm>
 
 #include "api/pod/claims.h"
-#include "api/quantity.h"
 #include "api/relations.h"
 #include "api/storage/csi.h"
 #include "base/bytes.h"
-#include "base/sort.h"
 
 namespace coracle::scheduler {
 
@@ -88,7 +86,9 @@ api::Call select(const api::Object& claim, const std::string& node) {
 
 }  // namespace
 
-PodVolumes::PodVolumes(const Board& board, const Shape& pod) : limits_(board, pod) {
+PodVolumes::PodVolumes(const Board& board, const Shape& pod)
+    : limits_(board, pod),
+      claims_(pod.needs.claims.size()) {
   if (board.state() == nullptr) return;
   for (const ClaimNeed& need : pod.needs.claims) {
     read_claim(*board.state(), pod.ns, need);
@@ -130,18 +130,6 @@ void PodVolumes::read_claim(const api::State& state, std::string_view ns, const 
   }
 }
 
-PodVolumes::Volume PodVolumes::read_volume(const api::ObjectRef& object, json::Node volume) {
-  const json::Node required = volume["spec"]["nodeAffinity"]["required"];
-  Volume out{object,
-             std::string(volume["spec"]["capacity"]["storage"].string("0")),
-             false,
-             !static_cast<bool>(required),
-             {}};
-  for (const json::Node term : required["nodeSelectorTerms"])
-    out.terms.push_back(read_term(term));
-  return out;
-}
-
 void PodVolumes::read_bound(const api::State& state, json::Node claim) {
   const api::ObjectRef object =
       state.get(api::kPersistentVolume, {}, claim["spec"]["volumeName"].string());
@@ -154,7 +142,7 @@ void PodVolumes::read_bound(const api::State& state, json::Node claim) {
   if (const json::Node lock = volume["metadata"]["annotations"][api::kVolumeLocked])
     problem_ = join({"persistentvolume \"", object->name(), "\" is locked: ", lock.string()});
   if (auto record = api::replication_of(volume)) replicated_.push_back(std::move(*record));
-  bound_.push_back(read_volume(object, volume));
+  bound_.push_back(Volume::read(object, volume));
   for (const std::string_view key : kZoneLabels) {
     if (const json::Node value = volume["metadata"]["labels"][key])
       zones_.push_back({std::string(key), std::string(value.string())});
@@ -171,20 +159,12 @@ void PodVolumes::read_waiting(const api::State& state,
   const auto consider = [&](const api::ObjectRef& each) {
     json::Tree tree;
     const json::Node volume = each->parse(tree);
-    const bool reserved =
-        api::is_reserved_for(volume, claim) && api::mismatch(volume, claim).empty();
-    if (!reserved && !api::is_free_for(*each, volume, claim)) return;
-    waiting.volumes.push_back(read_volume(each, volume));
-    waiting.volumes.back().reserved = reserved;
+    if (api::is_reserved_for(volume, claim) && api::mismatch(volume, claim).empty())
+      waiting.reserved.push_back(Volume::read(each, volume));
   };
   api::for_each_related(
       state, api::related(api::Relation::kVolumeOfClaim, {object->ns(), object->name()}), consider);
-  for (const api::Related group : api::free_volumes_for(state, claim))
-    api::for_each_related(state, group, consider);
-  sort(waiting.volumes, [](const Volume& a, const Volume& b) {
-    if (a.reserved != b.reserved) return a.reserved;
-    return api::compare_quantities(a.size, b.size) < 0;
-  });
+  if (waiting.reserved.empty()) waiting.free.emplace(state, object, claims_);
   waiting_.push_back(std::move(waiting));
 }
 
@@ -199,10 +179,6 @@ void PodVolumes::read_class(const api::State& state, json::Node claim, Waiting& 
     waiting.topologies.push_back(read_topology(term));
 }
 
-bool PodVolumes::reaches(const Volume& volume, const NodeOffer& node) {
-  return volume.anywhere || any_matches(volume.terms, node);
-}
-
 bool PodVolumes::match(const NodeOffer& node, std::vector<const Volume*>& chosen) const {
   for (const Waiting& waiting : waiting_) {
     if (!waiting.selected.empty()) {
@@ -210,19 +186,12 @@ bool PodVolumes::match(const NodeOffer& node, std::vector<const Volume*>& chosen
       chosen.push_back(nullptr);
       continue;
     }
-    const auto fits = [&](const Volume& volume) {
-      const bool used = std::ranges::any_of(chosen, [&](const Volume* other) {
-        return other != nullptr && other->object->name() == volume.object->name();
-      });
-      return !used && volume.reserved == waiting.volumes[0].reserved && reaches(volume, node);
-    };
-    const auto found = std::ranges::find_if(waiting.volumes, fits);
-    const bool there = found != waiting.volumes.end();
-    const bool reserved = !waiting.volumes.empty() && waiting.volumes[0].reserved;
-    const bool may_be_made = waiting.makes && !reserved &&
+    const Volume* found = waiting.free ? waiting.free->find(node, chosen)
+                                       : smallest_volume(waiting.reserved, node, chosen);
+    const bool may_be_made = waiting.makes && waiting.reserved.empty() &&
                              (waiting.topologies.empty() || any_matches(waiting.topologies, node));
-    if (!there && !may_be_made) return false;
-    chosen.push_back(there ? &*found : nullptr);
+    if (found == nullptr && !may_be_made) return false;
+    chosen.push_back(found);
   }
   return true;
 }
@@ -230,7 +199,8 @@ bool PodVolumes::match(const NodeOffer& node, std::vector<const Volume*>& chosen
 const char* PodVolumes::unbindable(const NodeOffer& node) const {
   if (missing_) return "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)";
   for (const Volume& volume : bound_) {
-    if (!reaches(volume, node)) return "node(s) didn't match PersistentVolume's node affinity";
+    if (!volume.is_reachable_from(node))
+      return "node(s) didn't match PersistentVolume's node affinity";
   }
   for (const api::ReplicationRecord& record : replicated_) {
     if (!record.is_current_on(node.name)) return "node(s) had no current replica of a volume";
@@ -267,8 +237,7 @@ std::vector<api::Call> PodVolumes::calls(const NodeOffer& node) const {
   if (!match(node, chosen)) return calls;
   for (size_t i = 0; i < waiting_.size(); ++i) {
     const Waiting& waiting = waiting_[i];
-    if (!waiting.selected.empty()) continue;
-    if (chosen[i] != nullptr && chosen[i]->reserved) continue;
+    if (!waiting.selected.empty() || !waiting.reserved.empty()) continue;
     if (chosen[i] != nullptr)
       calls.push_back(reserve(*chosen[i]->object, *waiting.object));
     else
@@ -279,8 +248,7 @@ std::vector<api::Call> PodVolumes::calls(const NodeOffer& node) const {
 
 bool PodVolumes::is_withdrawn(std::string_view node) const {
   return !problem_.empty() || std::ranges::any_of(waiting_, [&](const Waiting& waiting) {
-    const bool reserved = !waiting.volumes.empty() && waiting.volumes[0].reserved;
-    return !reserved && waiting.selected != node;
+    return waiting.reserved.empty() && waiting.selected != node;
   });
 }
 

@@ -3,6 +3,7 @@
 // volumerestrictions): read from the state once a try.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "api/client.h"
 #include "api/storage/replication.h"
 #include "scheduler/board.h"
+#include "scheduler/free_volumes.h"
 #include "scheduler/storage_capacity.h"
 #include "scheduler/volume_limits.h"
 
@@ -37,20 +39,14 @@ class PodVolumes {
   bool is_withdrawn(std::string_view node) const;
 
  private:
-  struct Volume {  // free, and large enough
-    api::ObjectRef object;
-    std::string size;
-    bool reserved = false;  // for the claim
-    bool anywhere = true;
-    std::vector<NodeTerm> terms;
-  };
   struct Waiting {  // a claim that has no volume yet
     api::ObjectRef object;
     std::string selected;  // node
     bool makes = false;    // a provisioner would make one
     std::vector<NodeTerm> topologies;
     ProvisioningNodes provisioning;
-    std::vector<Volume> volumes;  // smallest first
+    std::vector<Volume> reserved;  // for this claim
+    mutable std::optional<FreeVolumes> free;
   };
   struct Zone {
     std::string key;
@@ -61,12 +57,11 @@ class PodVolumes {
   void read_bound(const api::State& state, json::Node claim);
   void read_waiting(const api::State& state, const api::ObjectRef& object, json::Node claim);
   void read_class(const api::State& state, json::Node claim, Waiting& waiting);
-  static Volume read_volume(const api::ObjectRef& object, json::Node volume);
-  static bool reaches(const Volume& volume, const NodeOffer& node);
   // For each claim that waits the volume it would get; null: one is made. False: there is none.
   bool match(const NodeOffer& node, std::vector<const Volume*>& chosen) const;
 
   VolumeLimits limits_;
+  const size_t claims_;
   std::string problem_;
   bool missing_ = false;  // a bound volume does not exist
   bool taken_ = false;

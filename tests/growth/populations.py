@@ -70,6 +70,9 @@ MAP_OWNER = named("ConfigMap", "owner")
 OWNED_MAP = member("ConfigMap", **owned_by("v1", "ConfigMap"))
 CLAIM = member("PersistentVolumeClaim", spec_of("PersistentVolumeClaim", storageClassName="manual"))
 VOLUME = member("PersistentVolume", spec_of("PersistentVolume", storageClassName="manual"))
+LOCAL_CLASS = named("StorageClass", "manual", {"provisioner": "kubernetes.io/no-provisioner", "volumeBindingMode": "WaitForFirstConsumer"})
+LOCAL_VOLUME = member("PersistentVolume", spec_of("PersistentVolume", storageClassName="manual", nodeAffinity={"required": {
+    "nodeSelectorTerms": [{"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [NOWHERE]}]}]}}))
 CSI_VOLUME = member("PersistentVolume", spec_of("PersistentVolume", hostPath=None, csi={"driver": "d.example.com", "volumeHandle": "%n"}))
 ATTACHMENT = member("VolumeAttachment", spec_of("VolumeAttachment", nodeName="h2", source={"persistentVolumeName": "n%n"}))
 TOO_LARGE = [examples.CONTAINER | {"resources": {"requests": {"cpu": "1000"}}}]
@@ -79,8 +82,8 @@ SPREAD = [{"maxSkew": 1, "topologyKey": "kubernetes.io/hostname", "whenUnsatisfi
 SCALED = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "n%n"}
 
 
-def with_claim(name):
-    return pod(volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": name}}])
+def with_claim(name, **spec):
+    return pod(volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": name}}], **spec)
 
 
 RELATIONS = {
@@ -141,6 +144,8 @@ RELATIONS = {
     "pending claims, each with a volume": Population([VOLUME, CLAIM]),
     "pending claims, each selecting its volume": Population([named(VOLUME[0], "n%n", VOLUME[1], OWN), member(
         "PersistentVolumeClaim", spec_of("PersistentVolumeClaim", storageClassName="manual", selector={"matchLabels": OWN}))]),
+    "pending Pods, each with a claim that waits for a local volume": Population(
+        [LOCAL_VOLUME, CLAIM, with_claim("n%n", nodeSelector={})], [LOCAL_CLASS]),
     "pending claims that no volume fits": Population([VOLUME, member("PersistentVolumeClaim", spec_of(
         "PersistentVolumeClaim", storageClassName="manual", resources={"requests": {"storage": "1Ti"}}))]),
 

@@ -138,31 +138,6 @@ bool is_free_for(const Object& object, json::Node volume, json::Node claim) {
          (!selector || LabelSelector::from_object(selector).matches(volume["metadata"]["labels"]));
 }
 
-// Claims that are planned together would all take the first of many equal volumes, and all but one
-// would have to try again. So each begins at a place of its own, which `seed` chooses.
-template <class F>
-void for_each_spread(const State& state, Related group, std::string_view seed, F visit) {
-  constexpr size_t kFewVolumes = 16;
-  constexpr size_t kBatch = 256;
-  std::vector<Key> keys;
-  for (std::optional<Key> after; !after || keys.size() == kBatch;) {
-    keys.clear();
-    for_each_related_key(state, group, after ? &*after : nullptr, [&keys](const Key& key) {
-      keys.push_back(key);
-      return keys.size() < kBatch;
-    });
-    if (keys.empty()) return;
-    const size_t first =
-        keys.size() > kFewVolumes ? std::hash<std::string_view>()(seed) % kBatch : 0;
-    for (size_t i = 0; i < keys.size(); ++i) {
-      const ObjectRef volume =
-          state.get(kPersistentVolume, {}, keys[(first + i) % keys.size()].name);
-      if (volume && !visit(volume)) return;
-    }
-    after = keys.back();
-  }
-}
-
 // None is better than one of just the size that the claim asks for. Of very many it takes the
 // smallest among the first.
 ObjectRef find_free_volume(const State& state, json::Node claim) {

@@ -87,6 +87,45 @@ TEST_F(SchedulerRuns, TheSuccessorOfAReplicasWriterFitsTheOtherCurrentReplica) {
   EXPECT_EQ(scheduler_.find_other_node(*pod, {"n2"}), api::Relocation::Answer::kFits);
 }
 
+TEST_F(SchedulerRuns, FindsTheSmallestVolumesOfANodeAmongVeryMany) {
+  const auto put_volume = [this](const std::string& name, const std::string& size,
+                                 const std::string& requirements) {
+    put(api::kPersistentVolume,
+        R"({"metadata":{"name":")" + name + R"("},"status":{"phase":"Available"},"spec":{)" +
+            R"("storageClassName":"local","accessModes":["ReadWriteOnce"],"capacity":{"storage":")" +
+            size + R"("},"nodeAffinity":{"required":{"nodeSelectorTerms":[{"matchExpressions":[)" +
+            requirements + "]}]}}}}");
+  };
+  const std::string here = R"({"key":"rack","operator":"In","values":["a"]})";
+  for (int i = 0; i < 70; ++i) {
+    put_volume("far-" + std::to_string(i), "1Gi",
+               R"({"key":"rack","operator":"In","values":["b"]})");
+    put_volume("fast-" + std::to_string(i), "1Gi", here + R"(,{"key":"fast","operator":"Exists"})");
+    put_volume("large-" + std::to_string(i), "9Gi", here);
+  }
+  put_volume("near", "3Gi", here);
+  put_volume("unlocated", "2Gi", R"({"key":"rack","operator":"NotIn","values":["b"]})");
+  put(api::kStorageClass,
+      R"({"metadata":{"name":"local"},"volumeBindingMode":"WaitForFirstConsumer",
+    "provisioner":"kubernetes.io/no-provisioner"})");
+  for (const std::string name : {"first", "second"}) {
+    put(api::kPersistentVolumeClaim,
+        R"({"metadata":{"namespace":"d","name":")" + name + R"("},"spec":{
+      "storageClassName":"local","accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Gi"}}}})");
+  }
+  put(api::kNode, R"({"metadata":{"name":"n1","labels":{"rack":"a"}},
+    "status":{"allocatable":{"cpu":"9","pods":"9"}}})");
+  put_pod("db", "1", R"(,"volumes":[{"name":"a","persistentVolumeClaim":{"claimName":"first"}},
+    {"name":"b","persistentVolumeClaim":{"claimName":"second"}}])");
+  scheduler_.start();
+  settle();
+  Names reserved;
+  for (const api::Call& call : client_.submitted) {
+    if (call.key.kind == &api::kPersistentVolume) reserved.push_back(call.key.name);
+  }
+  EXPECT_EQ(reserved, (Names{"unlocated", "near"}));
+}
+
 TEST_F(SchedulerRuns, BindsByPriorityThenAge) {
   put_pod("young", "1");
   put_pod("urgent", "1", R"(,"priority":100)");
