@@ -66,9 +66,13 @@ Budget::Budget(port::Clock& clock, size_t memory_bytes)
       reviews(clock, {"reviews", "pending authorizations", 16, 16, 0}),
       sessions(clock, {"sessions", "streaming sessions", 0, 96, 0}),
       logs(clock, {"logs", "open log requests", 0, 96, 0}),
-      // With the least memory they take half of the children's share.
+      // With the least memory, probes and hooks each take half of the children's share. The exec
+      // commands of one namespace can take all of it, so that an administrator is never locked out.
       probe_commands(clock,
                      {"probe_commands", "commands of probes", 0, scaled(8, memory_bytes), 0}),
+      hook_commands(clock, {"hook_commands", "commands of hooks", 0, scaled(8, memory_bytes), 0}),
+      exec_commands(clock,
+                    {"exec_commands", "commands of kubectl exec", 0, scaled(24, memory_bytes), 0}),
       dns_queries(clock, {"dns_queries", "DNS queries being forwarded", 192, 0, 0}) {}
 
 bool Budget::has_free_memory(uint64_t bytes) const {
@@ -108,9 +112,10 @@ void Budget::set_agents(size_t count) {
 }
 
 void Budget::write_metrics(metrics::Text& out) const {
-  const Pool* const pools[] = {&memory,  &connections,    &reads,      &writes,  &heartbeats,
-                               &watches, &outbound_calls, &joins,      &reviews, &sessions,
-                               &logs,    &probe_commands, &dns_queries};
+  const Pool* const pools[] = {&memory,        &connections,   &reads,          &writes,
+                               &heartbeats,    &watches,       &outbound_calls, &joins,
+                               &reviews,       &sessions,      &logs,           &probe_commands,
+                               &hook_commands, &exec_commands, &dns_queries};
   out.family("coracle_budget_limit", metrics::Type::kGauge,
              "What the owners of a tier may use together; bytes for memory, otherwise a count.");
   for (const Pool* pool : pools)

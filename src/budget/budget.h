@@ -60,6 +60,8 @@ struct Budget {
   Pool sessions;        // exec, attach and port-forward on the kubelet port, by the Pod's namespace
   Pool logs;            // likewise
   Pool probe_commands;  // that run, by the Pod's namespace
+  Pool hook_commands;   // likewise
+  Pool exec_commands;   // likewise
   Pool dns_queries;     // being forwarded, by the Pod's address
 };
 

@@ -104,8 +104,28 @@ void ContainerLifecycle::on_hook(size_t container, HookType type, bool ok, std::
   }
 }
 
+// The time that a preStop hook waits for its turn is not taken from the grace period.
+void ContainerLifecycle::count_grace_from_start(Hook& hook, json::Node pod) {
+  constexpr Duration kUrgentGrace = seconds(2);  // as of an eviction or a forced deletion
+  if (hook.container() >= record_.containers.size()) return;
+  ContainerState& state = record_.containers[hook.container()];
+  if (!state.hook_until || !state.stopped_at) return;
+  const Mono now = context_.now();
+  if (record_.shutdown_by ||
+      stop_deadline(pod, record_, hook.container(), now) <= now + kUrgentGrace)
+    hook.start_now();
+  const Mono start = hook.started_at().value_or(now);
+  if (start <= *state.stopped_at) return;
+  state.stopped_at = start;
+  if (record_.phase == Phase::kStopping)
+    record_.stopping_since = std::max(record_.stopping_since, start);
+  if (!hook.over()) state.hook_until = stop_deadline(pod, record_, hook.container(), start);
+}
+
 void ContainerLifecycle::begin_step(json::Node pod) {
   cancelled_.clear();
+  for (const std::unique_ptr<Hook>& hook : hooks_)
+    count_grace_from_start(*hook, pod);
   std::erase_if(hooks_, [](const auto& hook) { return hook->over(); });
   for (size_t i = 0; i < record_.containers.size(); ++i) {
     ContainerState& state = record_.containers[i];

@@ -32,6 +32,7 @@ class ContainerLifecycle final : HookListener {
 
  private:
   void mark_running(size_t index, json::Node pod);
+  void count_grace_from_start(Hook& hook, json::Node pod);
   void send_stop_signal(size_t index);
   void start_hook(size_t index, HookType type, json::Node container, Duration limit);
   void on_hook(size_t container, HookType type, bool ok, std::string_view why) override;

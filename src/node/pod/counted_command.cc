@@ -6,9 +6,12 @@ namespace {
 
 class CountedCommand final : public port::Command {
  public:
-  CountedCommand(std::unique_ptr<port::Command> command, budget::Shares& shares)
+  CountedCommand(std::unique_ptr<port::Command> command,
+                 budget::Shares& shares,
+                 std::unique_ptr<budget::Reservation> turn)
       : command_(std::move(command)),
-        charge_(shares, budget::kContainerCommandBytes) {}
+        charge_(shares, budget::kContainerCommandBytes),
+        turn_(std::move(turn)) {}
 
   void send(std::string bytes) override { command_->send(std::move(bytes)); }
   void close_input() override { command_->close_input(); }
@@ -19,15 +22,17 @@ class CountedCommand final : public port::Command {
  private:
   const std::unique_ptr<port::Command> command_;
   const budget::ChildCharge charge_;
+  const std::unique_ptr<budget::Reservation> turn_;
 };
 
 }  // namespace
 
 Result<std::unique_ptr<port::Command>> counted(Result<std::unique_ptr<port::Command>> command,
-                                               budget::Shares& shares) {
+                                               budget::Shares& shares,
+                                               std::unique_ptr<budget::Reservation> turn) {
   if (!command) return command;
   return std::unique_ptr<port::Command>(
-      std::make_unique<CountedCommand>(std::move(*command), shares));
+      std::make_unique<CountedCommand>(std::move(*command), shares, std::move(turn)));
 }
 
 }  // namespace coracle::node

@@ -6,12 +6,15 @@
 #include <memory>
 
 #include "base/result.h"
+#include "budget/pool.h"
 #include "budget/shares.h"
 #include "port/sandbox.h"
 
 namespace coracle::node {
 
+// The result holds `turn` for as long as it exists.
 Result<std::unique_ptr<port::Command>> counted(Result<std::unique_ptr<port::Command>> command,
-                                               budget::Shares& shares);
+                                               budget::Shares& shares,
+                                               std::unique_ptr<budget::Reservation> turn = nullptr);
 
 }  // namespace coracle::node

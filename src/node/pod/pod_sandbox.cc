@@ -250,11 +250,13 @@ Result<std::unique_ptr<port::Command>> PodSandbox::exec(const api::PodCommand& c
                                                         port::CommandEvents& events) {
   TRY(check_running(command.container));
   const ContainerState& state = *record_.find(command.container);
+  auto turn = std::make_unique<budget::Reservation>();
+  TRY(turn->take(node_.ports.budget.exec_commands, budget::namespace_owner(record_.ns), 1));
   return counted(
       exec_in(*sandbox_,
               {state.id(), state.directory(), command.words, command.input, command.terminal},
               events),
-      node_.ports.budget.shares);
+      node_.ports.budget.shares, std::move(turn));
 }
 
 // For probes and hooks; a container that is still at its postStart hook is run in all the same.
@@ -307,7 +309,8 @@ AttemptPlace PodSandbox::attempt_place(size_t container) {
           container,
           &node_.ports.budget.memory,
           budget::namespace_owner(record_.ns),
-          &node_.ports.budget.probe_commands};
+          &node_.ports.budget.probe_commands,
+          record_.shutdown_by ? nullptr : &node_.ports.budget.hook_commands};
 }
 
 }  // namespace coracle::node

@@ -57,6 +57,7 @@ struct AttemptPlace {
   budget::Pool* memory = nullptr;  // for an HTTP answer
   budget::Owner owner = {};
   budget::Pool* probe_commands = nullptr;  // null: any number may run at once
+  budget::Pool* hook_commands = nullptr;   // likewise
 };
 
 // Destroying it gives up.

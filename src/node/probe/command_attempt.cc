@@ -24,6 +24,8 @@ Result<std::vector<std::string>> parse_command(std::string_view text) {
   return words;
 }
 
+constexpr int kKilledExitCode = 128 + 9;
+
 class CommandAttempt final : public LateAttempt, port::CommandEvents {
  public:
   CommandAttempt(const AttemptPlace& place, const Deed& deed, Duration timeout, Done& done)
@@ -50,6 +52,8 @@ class CommandAttempt final : public LateAttempt, port::CommandEvents {
   void on_command_over(const port::CommandEnd& end) override {
     if (!end.started) return finish(false, end.why);
     if (end.exit_code == 0) return finish(true, {});
+    if (output_.empty() && end.exit_code == kKilledExitCode)
+      output_ = "the command was killed, perhaps for lack of memory";
     finish(false, std::move(output_));
   }
   void on_alarm(port::Timer&) override {

@@ -5,6 +5,13 @@
 
 namespace coracle::node {
 
+namespace {
+
+// A hook may be waiting for a Pod whose own hook has no turn, so none waits for ever.
+constexpr Duration kTurnPatience = minutes(5);
+
+}  // namespace
+
 std::string_view hook_field(HookType type) {
   return type == HookType::kPostStart ? "postStart" : "preStop";
 }
@@ -15,7 +22,9 @@ Hook::Hook(const AttemptPlace& place,
            std::string_view ip,
            Duration limit,
            HookListener& listener)
-    : container_(place.container),
+    : place_(place),
+      limit_(limit),
+      container_(place.container),
       type_(type),
       listener_(listener),
       timer_(place.clock.timer(*this)) {
@@ -23,18 +32,29 @@ Hook::Hook(const AttemptPlace& place,
   if (const json::Node sleep = action["sleep"]) {
     const Duration wanted =
         seconds(std::clamp<int64_t>(sleep["seconds"].integer(), 0, limit.seconds()));
+    started_at_ = place.clock.now();
     timer_->arm(place.clock.now() + wanted);
     return;
   }
-  Deed deed = read_deed(action, container, ip);
-  deed.any_status = true;
+  deed_ = read_deed(action, container, ip);
+  deed_.any_status = true;
+  if (place.hook_commands != nullptr && deed_.way == Way::kCommand)
+    turn_.open(*place.hook_commands, place.owner);
+  if (turn_.request(1, *this, kTurnPatience)) start_now();
+}
+
+void Hook::start_now() {
+  if (started_at_) return;
+  started_at_ = place_.clock.now();
+  if (turn_.is_waiting()) turn_.cancel_request();
   Attempt::Done& done = *this;
-  attempt_ = begin_attempt(place, deed, limit, done);
+  attempt_ = begin_attempt(place_, deed_, limit_, done);
 }
 
 // The listener frees what is over later, not from inside this.
 void Hook::on_attempt(bool ok, std::string_view why) {
   over_ = true;
+  turn_.close();
   listener_.on_hook(container_, type_, ok, why);
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string_view>
 
 #include "node/probe/attempt.h"
@@ -20,7 +21,7 @@ class HookListener {
   ~HookListener() = default;
 };
 
-class Hook final : Attempt::Done, port::Alarm {
+class Hook final : Attempt::Done, port::Alarm, budget::Waiter {
  public:
   // `container`: its spec, of whose lifecycle `type` is done within `limit`.
   Hook(const AttemptPlace& place,
@@ -31,11 +32,21 @@ class Hook final : Attempt::Done, port::Alarm {
        HookListener& listener);
   size_t container() const { return container_; }
   bool over() const { return over_; }
+  // Commands take turns, and the limit counts from the start. Unset: it still waits.
+  std::optional<Mono> started_at() const { return started_at_; }
+  void start_now();
 
  private:
   void on_attempt(bool ok, std::string_view why) override;
   void on_alarm(port::Timer& timer) override;
+  void on_granted(budget::Reservation&) override { start_now(); }
+  void on_refused(budget::Reservation&, const Error&) override { start_now(); }
 
+  const AttemptPlace place_;
+  const Duration limit_;
+  Deed deed_;
+  budget::Reservation turn_;
+  std::optional<Mono> started_at_;
   const size_t container_;
   const HookType type_;
   HookListener& listener_;
