@@ -8,6 +8,7 @@
 #include "api/network/address_pool.h"
 #include "api/network/attachments.h"
 #include "api/pod/claims.h"
+#include "api/pod/pod_phase.h"
 #include "api/quantity.h"
 #include "api/selector.h"
 #include "api/skim.h"
@@ -101,9 +102,15 @@ void add_pod(const Object& pod, Groups& groups) {
   const std::string_view rest = pod.after_metadata();
   if (const std::string_view node = node_of(pod); !node.empty()) {
     groups.push_back(related(Relation::kPodOnNode, {node}));
+    if (has_a_place(pod))
+      groups.push_back(related(Relation::kPlacedPod, {node}));
+    else if (!pod.deleting())
+      groups.push_back(related(Relation::kUnplacedPod, {node}));
+    if (pod.deleting()) groups.push_back(related(Relation::kDeletingPod, {{}, node}));
     if (contains(pod.text().substr(0, pod.text().size() - rest.size()), kNetworksAnnotation))
       groups.push_back(related(Relation::kPodWithNetworks));
   }
+  if (pod.deleting()) groups.push_back(related(Relation::kDeletingPod, {pod.ns()}));
   if (contains(rest, "\"podIPs\"")) groups.push_back(related(Relation::kPodWithAddress));
   if (pod.text().size() > kOrdinaryPodBytes)
     groups.push_back(related(Relation::kLargePod, {pod.ns()}));
@@ -136,16 +143,31 @@ void add_claim(const Object& object, Groups& groups) {
   groups.push_back(related(Relation::kUnboundClaim, {storage_class_of(claim)}));
 }
 
-// Sizes within a factor of two share a class.
-unsigned size_class(json::Node resources) {
+uint64_t storage_bytes(json::Node resources) {
   const int64_t bytes = quantity_value(resources["storage"].string()).value_or(INT64_MAX);
-  return static_cast<unsigned>(std::bit_width(static_cast<uint64_t>(std::max<int64_t>(bytes, 0))));
+  return static_cast<uint64_t>(std::max<int64_t>(bytes, 1));
 }
 
-Related free_by_size(json::Node object, std::string_view access_mode, unsigned size) {
+constexpr std::string_view kAccessModes[] = {"ReadWriteOnce", "ReadOnlyMany", "ReadWriteMany",
+                                             "ReadWriteOncePod"};
+
+unsigned access_mode_bits(json::Node object) {
+  unsigned bits = 0;
+  for (const json::Node mode : object["spec"]["accessModes"])
+    bits |= 1u << (std::ranges::find(kAccessModes, mode.string()) - kAccessModes);
+  return bits;
+}
+
+uint64_t lowest_bit(uint64_t number) {
+  return uint64_t{1} << std::countr_zero(number);
+}
+
+// The volumes with exactly these modes, and a size from `size` to below size + lowest_bit(size). As
+// in a Fenwick tree, few such ranges contain one size, and few together hold all larger ones.
+Related free_by_size(json::Node object, unsigned modes, uint64_t size) {
   return related(Relation::kFreeVolume,
                  {storage_class_of(object), object["spec"]["volumeMode"].string("Filesystem"),
-                  access_mode, std::to_string(size)});
+                  std::to_string(modes), std::to_string(size)});
 }
 
 // Each node that reaches the volume is at one of these.
@@ -171,9 +193,9 @@ std::vector<VolumeLocation> locations_of(json::Node volume) {
 // Claims find it by its size, the scheduler also by its location, and selectors by its labels.
 void add_free_volume(const Object& object, json::Node volume, Groups& groups) {
   const std::vector<VolumeLocation> locations = locations_of(volume);
-  for (const json::Node mode : volume["spec"]["accessModes"]) {
-    const Related group =
-        free_by_size(volume, mode.string(), size_class(volume["spec"]["capacity"]));
+  for (uint64_t size = storage_bytes(volume["spec"]["capacity"]); size > 0;
+       size -= lowest_bit(size)) {
+    const Related group = free_by_size(volume, access_mode_bits(volume), size);
     groups.push_back(group);
     for (const VolumeLocation& location : locations)
       groups.push_back(at_location(group, location));
@@ -369,10 +391,15 @@ std::vector<Related> free_volumes_for(const State& state, json::Node claim) {
 }
 
 std::vector<Related> free_volumes_by_size(json::Node claim) {
-  const json::Node spec = claim["spec"];
+  const unsigned wanted = access_mode_bits(claim);
+  constexpr unsigned kSharedModes = 7;  // ReadWriteOncePod stands alone.
   Groups groups;
-  for (unsigned size = size_class(spec["resources"]["requests"]); size < 64; ++size)
-    groups.push_back(free_by_size(claim, spec["accessModes"].first().string(), size));
+  for (uint64_t size = storage_bytes(claim["spec"]["resources"]["requests"]); size <= INT64_MAX;
+       size += lowest_bit(size)) {
+    for (unsigned modes = wanted; modes <= std::max(wanted, kSharedModes); ++modes) {
+      if ((modes & wanted) == wanted) groups.push_back(free_by_size(claim, modes, size));
+    }
+  }
   return groups;
 }
 

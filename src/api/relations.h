@@ -36,6 +36,9 @@ enum class Relation : uint8_t {
   kPoolHolder,          // a Service: such an address that it has from the pool
   kLabelledPod,         // a Pod: see by_labels()
   kPodOnNode,           // a Pod: node
+  kPlacedPod,           // a Pod that has_a_place(): node
+  kUnplacedPod,         // any other Pod that is not being deleted: node
+  kDeletingPod,         // a Pod that is being deleted: namespace, or an empty word and node
   kEndedPod,            // a Pod that has ended and is not being deleted: none
   kPodWithAddress,      // a Pod with podIPs: none
   kLargePod,            // a Pod beyond kOrdinaryPodBytes: namespace

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/node_state.h"
 
+#include "api/pod/node_pods.h"
 #include "api/relations.h"
 #include "api/skim.h"
 
@@ -21,7 +22,7 @@ void NodeState::list(const api::Kind& kind, std::string_view ns, api::Visitor& v
     std::string_view ns;
     api::Visitor& out;
   } filter(node_, ns, visitor);
-  api::list_related(all_, api::related(api::Relation::kPodOnNode, {node_}), filter);
+  api::list_related(all_, api::relevant_pods_on(all_, node_), filter);
 }
 
 void NodeState::list_after(const api::Kind& kind,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The store as a server's own node sees it. Like an agent's cache, list() has only the Pods of that
-// node, so its work does not grow with the cluster. list_after() is for network policies, and has
-// all Pods with an address.
+// node (api::relevant_pods_on), so its work does not grow with the cluster. list_after() is for
+// network policies, and has all Pods with an address.
 #pragma once
 
 #include <string>

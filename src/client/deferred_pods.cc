@@ -2,9 +2,7 @@
 #include "client/deferred_pods.h"
 
 #include "api/pod/pod_phase.h"
-#include "api/skim.h"
 #include "base/bytes.h"
-#include "base/search.h"
 
 namespace coracle::client {
 namespace {
@@ -18,20 +16,10 @@ std::string name_of(std::string_view ns, std::string_view name) {
   return join({ns, "/", name});
 }
 
-bool has_started(const api::Object& pod) {
-  return !api::skim(pod.text(), {"status", "startTime"}).empty();
-}
-
-// It may be running, or the scheduler has found room for it.
-bool has_a_place(const api::Object& pod) {
-  return !api::has_ended(pod) &&
-         (has_started(pod) || contains(pod.after_metadata(), "\"PodScheduled\""));
-}
-
 }  // namespace
 
 bool DeferredPods::defer(const api::Object& pod, size_t held) {
-  if ((names_.empty() && has_room(held, 0)) || has_a_place(pod)) return false;
+  if ((names_.empty() && has_room(held, 0)) || api::has_a_place(pod)) return false;
   names_.insert(name_of(pod.ns(), pod.name()));
   return true;
 }
@@ -40,7 +28,7 @@ void DeferredPods::on_taken(const api::Object& pod) {
   const std::string name = name_of(pod.ns(), pod.name());
   names_.erase(name);
   forget_undecided(name);
-  if (has_a_place(pod) || api::has_ended(pod)) return;
+  if (api::has_a_place(pod) || api::has_ended(pod)) return;
   undecided_[name] = pod.bytes();
   undecided_bytes_ += pod.bytes();
 }

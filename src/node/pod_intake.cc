@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/pod/node_pods.h"
 #include "api/pod/pod_phase.h"
 #include "api/quarantine/quarantine.h"
 #include "api/skim.h"
@@ -40,9 +41,25 @@ void PodIntake::take_all() {
       if (known || !node_.pods.is_ours(*pod) || ++admitted <= kArrivalsMax)
         take(pod);
       else
-        enqueue(*pod);
+        enqueue(PodName(pod->ns(), pod->name()));
     });
   }
+  if (!api::is_crowded(node_.client.state(), node_.options.node_name)) return;
+  unlisted_after_ = api::Key{&api::kPod, {}, {}};
+  enqueue_unlisted();
+}
+
+// The list of a crowded node may leave out the Pods that it has not started.
+void PodIntake::enqueue_unlisted() {
+  const api::Key after = *std::exchange(unlisted_after_, std::nullopt);
+  size_t count = 0;
+  api::for_each_related_key(node_.client.state(),
+                            api::related(api::Relation::kPodOnNode, {node_.options.node_name}),
+                            &after, [&](const api::Key& key) {
+                              enqueue({key.ns, key.name});
+                              if (++count == kArrivalsMax) unlisted_after_ = key;
+                              return !unlisted_after_;
+                            });
 }
 
 void PodIntake::take(const api::ObjectRef& pod) {
@@ -60,11 +77,10 @@ void PodIntake::take(const api::ObjectRef& pod) {
 void PodIntake::take_changed(const api::ObjectRef& pod) {
   if (node_.pods.find(pod->uid()) != nullptr || !node_.pods.is_ours(*pod)) return take(pod);
   end_namesakes(*pod);
-  enqueue(*pod);
+  enqueue(PodName(pod->ns(), pod->name()));
 }
 
-void PodIntake::enqueue(const api::Object& pod) {
-  PodName name(pod.ns(), pod.name());
+void PodIntake::enqueue(PodName name) {
   if (arrivals_.size() >= kArrivalsMax)
     late_arrivals_.insert(join({name.first, "/", name.second}));
   else if (std::ranges::count(arrivals_, name) == 0)
@@ -87,6 +103,7 @@ PodName PodIntake::next_arrival() {
 
 StepQueue::Cost PodIntake::step() {
   const PodName name = next_arrival();
+  if (arrivals_.empty() && unlisted_after_) enqueue_unlisted();
   if (!arrivals_.empty()) node_.steps.add(*this);
   if (const api::ObjectRef pod = node_.client.state().get(api::kPod, name.first, name.second))
     take(pod);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <deque>
+#include <optional>
 
 #include "base/packed_set.h"
 #include "node/eviction/evictor.h"
@@ -25,7 +26,8 @@ class PodIntake final : StepQueue::Member {
  private:
   StepQueue::Cost step() override;
   void take(const api::ObjectRef& pod);
-  void enqueue(const api::Object& pod);
+  void enqueue(PodName name);
+  void enqueue_unlisted();
   PodName next_arrival();
   void admit(const api::ObjectRef& pod);
   void reject_unfit(const api::Object& pod, json::Node root, PodRecord& record);
@@ -35,6 +37,7 @@ class PodIntake final : StepQueue::Member {
   const Evictor& evictor_;
   std::deque<PodName> arrivals_;  // Pods that wait for their admission
   PackedSet late_arrivals_;       // "NAMESPACE/NAME" of those for which arrivals_ has no room
+  std::optional<api::Key> unlisted_after_;  // where enqueue_unlisted() goes on
 };
 
 }  // namespace coracle::node

@@ -181,6 +181,10 @@ class Trial:
         print(f"  {name}: {time.monotonic() - began:.1f} s; millions of work: {work}", file=self.cluster.progress, flush=True)
         return result
 
+    def work(self, phase, role):
+        is_joined = phase != "deletion" and self.population.has_overlapping_phases()
+        return sum(self.costs[each, role].work for each in (("creation", "restart") if is_joined else (phase,)))
+
     def run(self, count):
         self.cluster.start()
         objects.create_fixtures(self.cluster)
@@ -195,7 +199,7 @@ def compare(cluster, large, count):
     """Runs the population of `large` with a tenth of `count`. Returns the largest growth, and a description of it."""
     small = Trial(cluster, large.kinds, large.population)
     small.run(-(-count // FACTOR))
-    growth, (phase, role) = max((cost.work / max(small.costs[key].work, WORK_MIN), key) for key, cost in large.costs.items())
+    growth, (phase, role) = max((large.work(*key) / max(small.work(*key), WORK_MIN), key) for key in large.costs)
     cost = large.costs[phase, role]
     return growth, f"the {role}'s work in the {phase} grows {growth:.0f} times, to {cost.work:,} at {count} objects ({cost.busiest()})"
 

@@ -19,6 +19,10 @@ class Population:
     fixtures: list = dataclasses.field(default_factory=list)  # likewise, but created once, before the members
     deletion: str = "namespace"  # or "collection", or the propagationPolicy with which the first fixture is deleted
 
+    def has_overlapping_phases(self):
+        """A node that has fallen behind pauses before it lists its Pods again, and may catch up only after the restart."""
+        return any(body.get("spec", {}).get("nodeName") in ("h1", "h2") for _, body in self.members)
+
     def is_periodic(self):
         """Autoscalers are evaluated every 15 seconds, so many of them keep the server busy."""
         return any(kind.startswith("HorizontalPodAutoscaler") for kind, _ in self.members)
@@ -148,6 +152,10 @@ RELATIONS = {
         [LOCAL_VOLUME, CLAIM, with_claim("n%n", nodeSelector={})], [LOCAL_CLASS]),
     "pending claims that no volume fits": Population([VOLUME, member("PersistentVolumeClaim", spec_of(
         "PersistentVolumeClaim", storageClassName="manual", resources={"requests": {"storage": "1Ti"}}))]),
+    "pending claims that each volume almost fits": Population([VOLUME, member("PersistentVolumeClaim", spec_of(
+        "PersistentVolumeClaim", storageClassName="manual", resources={"requests": {"storage": "1025Ki"}}))]),
+    "pending claims with an access mode that no volume has": Population([VOLUME, member("PersistentVolumeClaim", spec_of(
+        "PersistentVolumeClaim", storageClassName="manual", accessModes=["ReadWriteOnce", "ReadWriteMany"]))]),
 
     "bound Pods that the agent rejects": Population([pod_on("h2", containers=TOO_LARGE)]),
     "bound Pods that the server's node rejects": Population([pod_on("h1", containers=TOO_LARGE)]),

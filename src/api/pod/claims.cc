@@ -145,7 +145,6 @@ ObjectRef find_free_volume(const State& state, json::Node claim) {
   std::string best_size;
   constexpr size_t kComparedVolumesMax = 256;
   size_t fitting = 0;
-  bool goes_on = true;
   const auto compare = [&](const ObjectRef& object) {
     json::Tree tree;
     const json::Node volume = object->parse(tree);
@@ -155,12 +154,11 @@ ObjectRef find_free_volume(const State& state, json::Node claim) {
       best = object;
       best_size = size;
     }
-    goes_on = ++fitting < kComparedVolumesMax &&
-              compare_quantities(best_size, storage_of(claim["spec"]["resources"]["requests"])) > 0;
-    return goes_on;
+    return ++fitting < kComparedVolumesMax &&
+           compare_quantities(best_size, storage_of(claim["spec"]["resources"]["requests"])) > 0;
   };
   for (const Related group : free_volumes_for(state, claim)) {
-    if (goes_on) for_each_spread(state, group, claim["metadata"]["uid"].string(), compare);
+    if (!best) for_each_spread(state, group, claim["metadata"]["uid"].string(), compare);
   }
   return best;
 }

@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 
+#include "api/relations.h"
 #include "api/schema/errors.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/admission/pod_standards.h"
@@ -120,23 +121,27 @@ void check_labels(json::Node labels, api::Errors& errors) {
 
 void warn_of_existing(Parts& parts, Request& request, const Policy& policy) {
   std::map<std::string, std::pair<std::string, size_t>> found;  // by what is wrong
+  const api::Related existing =
+      api::related(api::Relation::kLabelledPod, {api::kPod.name, request.name});
   size_t looked_at = 0;
-  api::for_each(parts.store, api::kPod, request.name, [&](const api::ObjectRef& pod) {
-    if (looked_at++ >= kExistingPodsMax) return;
+  api::for_each_related(parts.store, existing, [&](const api::ObjectRef& pod) {
+    if (looked_at++ >= kExistingPodsMax) return false;
     json::Tree tree;
     const Violations violations = policy.check(pod->parse(tree));
-    if (violations.empty()) return;
+    if (violations.empty() || pod->ns() != request.name) return true;
     auto& [name, others] = found[listed(violations, false)];
     if (name.empty()) {
       name = pod->name();
     } else {
       ++others;
     }
+    return true;
   });
   if (looked_at > kExistingPodsMax)
     request.warnings.push_back(join(
         {"new PodSecurity enforce level only checked against the first ",
-         std::to_string(kExistingPodsMax), " of ", std::to_string(looked_at), " existing pods"}));
+         std::to_string(kExistingPodsMax), " of ",
+         std::to_string(api::count_related(parts.store, existing, SIZE_MAX)), " existing pods"}));
   if (found.empty()) return;
   request.warnings.push_back(
       join({"existing pods in namespace \"", request.name,

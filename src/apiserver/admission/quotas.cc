@@ -7,6 +7,7 @@
 #include "api/guards.h"
 #include "api/pod/pod_amounts.h"
 #include "api/quantity.h"
+#include "api/relations.h"
 #include "apiserver/admission/admission.h"
 #include "base/bytes.h"
 
@@ -229,8 +230,9 @@ void Quotas::count(json::Node quota, std::string_view ns, Count& count) const {
 // room.
 void Quotas::forget_lost(json::Node quota, std::string_view ns, QuotaUsage& used) const {
   QuotaUsage lost;
-  api::for_each(store_, api::kPod, ns, [&](const api::ObjectRef& object) {
-    if (!object->deleting()) return;
+  const api::Related deleting = api::related(api::Relation::kDeletingPod, {ns});
+  api::for_each_related(store_, deleting, [&](const api::ObjectRef& object) {
+    if (!object->deleting() || object->ns() != ns) return;
     json::Tree tree;
     const json::Node pod = object->parse(tree);
     const std::optional<Wall> end = api::quota_lets_go(pod);

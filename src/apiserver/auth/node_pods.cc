@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/auth/node_pods.h"
 
+#include "api/pod/node_pods.h"
 #include "api/skim.h"
 #include "apiserver/auth/pod_references.h"
 #include "base/sort.h"
@@ -20,7 +21,7 @@ void NodePods::on_change(const api::Change& change) {
 
 void NodePods::visit(std::string_view node, std::string_view ns, api::Visitor& visitor) {
   const api::Key first{&api::kPod, std::string(ns), {}};
-  api::for_each_related_key(store_, api::related(api::Relation::kPodOnNode, {node}),
+  api::for_each_related_key(store_, api::relevant_pods_on(store_, node),
                             ns.empty() ? nullptr : &first, [&](const api::Key& key) {
                               if (!ns.empty() && key.ns != ns) return false;
                               const api::ObjectRef pod = store_.get(api::kPod, key.ns, key.name);

@@ -20,7 +20,8 @@ class NodePods final : api::Feed {
   NodePods(const NodePods&) = delete;
   NodePods& operator=(const NodePods&) = delete;
 
-  // Those of a node in a namespace (empty: in all), until the visitor has seen enough.
+  // Those of a node in a namespace (empty: in all), until the visitor has seen enough. A crowded
+  // node must report that it has accepted a Pod before that is among them.
   void visit(std::string_view node, std::string_view ns, api::Visitor& visitor);
 
   // All Pods of a node at the store's version, in key order. Nothing if they are too large to hold,

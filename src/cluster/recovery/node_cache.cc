@@ -6,6 +6,8 @@
 #include "api/guards.h"
 #include "api/network/agent_link.h"
 #include "api/pod/image_policy.h"
+#include "api/pod/node_pods.h"
+#include "api/pod/pod_phase.h"
 #include "api/relations.h"
 #include "api/skim.h"
 #include "base/log.h"
@@ -93,7 +95,7 @@ NodeCache::~NodeCache() {
 void NodeCache::on_standing() {
   if (is_active_ || context_.store.membership().members().size() < 2) return;
   is_active_ = is_outdated_ = true;
-  api::for_each_related(context_.store, api::related(api::Relation::kPodOnNode, {node_name_}),
+  api::for_each_related(context_.store, api::relevant_pods_on(context_.store, node_name_),
                         [&](const api::ObjectRef& pod) {
                           if (api::node_of(*pod) == node_name_) pods_.insert(cache_key(*pod));
                         });
@@ -107,6 +109,9 @@ void NodeCache::on_change(const api::Change& change) {
   Duration delay = kCachePodsWithin;
   if (&kind == &api::kPod) {
     if (api::node_of(object) != node_name_) return;
+    if (pods_.size() >= api::kCrowdedNodePods && !api::has_a_place(object) &&
+        !pods_.contains(cache_key(object)))
+      return;
     const bool is_new = pods_.insert(cache_key(object)).second;
     if (change.type == api::ChangeType::kDeleted) pods_.erase(cache_key(object));
     const api::Change own =
