@@ -85,7 +85,7 @@ class EventRecorder::State {
               std::string_view message,
               std::string_view field_path) {
     message = json::utf8_prefix(message, kMessageMax);
-    if (!allows(about.uid())) return;
+    if (!allows(join({about.uid(), type}))) return;  // Normal events do not displace warnings.
     const size_t identity = mark_of(join({about.uid(), "\n", about.ns(), "\n", about.name(), "\n",
                                           type, "\n", reason, "\n", field_path, "\n", message}));
     Remembered* event = find(identity);

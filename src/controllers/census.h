@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "api/client.h"
+#include "api/pod/node_pods.h"
 #include "api/relations.h"
 #include "api/selector.h"
 #include "base/ip.h"
@@ -83,15 +84,20 @@ class Census {
   size_t ended_excess_ = 0;
 };
 
-// The Pods that are bound to the node, parsed one at a time, until `plan` is full.
+// The node's Pods in `group`, parsed one at a time, until `plan` is full.
+template <class F>
+void for_each_pod_on(
+    const api::State& state, std::string_view node, api::Related group, api::Plan* plan, F&& f) {
+  api::for_each_related(state, group, [&](const api::ObjectRef& pod) {
+    if (plan != nullptr && defer_if_full(*plan)) return false;
+    if (api::node_of(*pod) == node) f(parse(pod));
+    return true;
+  });
+}
+
 template <class F>
 void for_each_pod_on(const api::State& state, std::string_view node, api::Plan* plan, F&& f) {
-  api::for_each_related(state, api::related(api::Relation::kPodOnNode, {node}),
-                        [&](const api::ObjectRef& pod) {
-                          if (plan != nullptr && defer_if_full(*plan)) return false;
-                          if (api::node_of(*pod) == node) f(parse(pod));
-                          return true;
-                        });
+  for_each_pod_on(state, node, api::relevant_pods_on(state, node), plan, f);
 }
 
 // Seen without parsing: true for every pod that has ended, and hardly for another.

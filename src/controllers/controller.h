@@ -103,9 +103,10 @@ struct Memory {
   };
   std::map<std::string, Failures, std::less<>> failures;
 
-  std::string hints;      // what was last told of a Service's hints by topology
-  std::string doomed;     // uids of the pods that a Node's taints will evict, one after the other
-  std::string last_node;  // of a sweep over Nodes, or that a zone has given up
+  std::string hints;   // what was last told of a Service's hints by topology
+  std::string doomed;  // uids of the pods that a Node's taints will evict, one after the other
+  std::optional<api::Key> last_surplus_pod;  // of a pass over the Pods of a crowded Node
+  std::string last_node;                     // of a sweep over Nodes, or that a zone has given up
   Mono last_node_at;
   std::string resume_after;  // the storage key up to which a namespace has been emptied
   Mono next_pass;            // over all Nodes, for the UpdatePlans
@@ -189,6 +190,8 @@ struct Controller {
   void (*read_ahead)(const Now& now, const api::Key& key, ReadAhead& pods) = nullptr;
   // It makes calls for all nodes at once, so in a large cluster they are spread over time.
   bool is_rate_limited = false;
+  // What can be done for a key whose objects exceed the memory of a plan; null: nothing.
+  api::Plan (*reduce)(const Now& now, const api::Key& key) = nullptr;
 };
 
 // --- Wake functions that several controllers use.

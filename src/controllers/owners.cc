@@ -227,10 +227,11 @@ void look_again(api::Plan& plan, Duration after) {
 
 bool defer_if_full(api::Plan& plan) {
   constexpr size_t kBodyBytesMax = size_t{2} * 1024 * 1024;
+  constexpr size_t kPlanCallsMax = 1024;
   size_t bytes = 0;
   for (const api::Call& call : plan.calls)
     bytes += call.body.size();
-  if (bytes < kBodyBytesMax) return false;
+  if (bytes < kBodyBytesMax && plan.calls.size() < kPlanCallsMax) return false;
   look_again(plan, {});
   return true;
 }

@@ -66,7 +66,9 @@ void plan_node(const Now& now, const std::string& node, api::Plan& plan) {
     plan.again_after = left;
     return;
   }
-  for_each_pod_on(now.state, node, &plan, [&](const Parsed& pod) {
+  const api::Related pods = there ? api::related(api::Relation::kDeletingPod, {{}, node})
+                                  : api::related(api::Relation::kPodOnNode, {node});
+  for_each_pod_on(now.state, node, pods, &plan, [&](const Parsed& pod) {
     if (!there || pod.ref->deleting()) end(now, pod, !there, plan);
   });
 }

@@ -377,7 +377,7 @@ void Runner::run(Task task, ReadAhead* pods, PlanMemory memory) {
   set_timer();
   const api::ObjectWork work(task.controller->name, client_.state(), task.key);
   if (work.is_quarantined()) return;
-  if (memory.is_exceeded()) return report_exceeded(task);
+  if (memory.is_exceeded()) return handle_exceeded(task);
   const Now now = now_for(task, pods, memory);
   const Wall began = clock_.wall();  // only this clock advances within a turn
   const uint64_t read_before = client_.state().objects_read();
@@ -385,7 +385,7 @@ void Runner::run(Task task, ReadAhead* pods, PlanMemory memory) {
   rest_after(task, client_.state().objects_read() - read_before, plan ? plan->calls.size() : 0);
   trim_memories();
   plan_durations.observe({task.controller->name}, clock_.wall() - began);
-  if (memory.is_exceeded()) return report_exceeded(task);
+  if (memory.is_exceeded()) return handle_exceeded(task);
   if (!plan) {
     log_api_error("controllers: reconciliation failed", plan.error(),
                   {kv("controller", task.controller->name), kv("key", task.key.name)});
@@ -413,16 +413,25 @@ void Runner::trim_memories() {
   });
 }
 
-void Runner::report_exceeded(const Task& task) {
+void Runner::handle_exceeded(const Task& task) {
   if (const api::ObjectRef object =
           client_.state().get(*task.key.kind, task.key.ns, task.key.name)) {
     record(*task.controller,
            {object, true, "TooManyObjects",
             join({"It is not reconciled: the objects that it owns or selects take too much memory "
                   "(the limit is ",
-                  std::to_string(plan_bytes_max_ >> 20), " MiB). Delete some of them"})});
+                  std::to_string(plan_bytes_max_ >> 20),
+                  " MiB). Scale it down, or delete some of them"})});
   }
-  retry(task, std::nullopt);
+  PlanMemory memory(plan_bytes_max_);
+  const uint64_t read_before = client_.state().objects_read();
+  api::Plan plan = task.controller->reduce == nullptr
+                       ? api::Plan()
+                       : task.controller->reduce(now_for(task, nullptr, memory), task.key);
+  rest_after(task, client_.state().objects_read() - read_before, plan.calls.size());
+  if (plan.calls.empty()) return retry(task, std::nullopt);
+  plan.again_after = Duration();
+  apply(task, std::move(plan));
 }
 
 void Runner::apply(Task task, api::Plan plan) {
@@ -560,13 +569,13 @@ void Runner::finish(Run run) {
 
 void Runner::retry(const Task& task, std::optional<Refusal> refusal, bool may_succeed_soon) {
   queue_retries.add({task.controller->name});
-  if (failures_.bytes() > queue_bytes_max_ / 4 && !failures_.contains(task)) {
+  if (!failures_.has_room_for(task, queue_bytes_max_ / 4)) {
     if (!refusal && may_succeed_soon) return delay(task, seconds(1));  // It has only lost a race.
     // So many have failed that one later pass retries them, or they would keep the server busy.
-    const Mono now = clock_.now();
-    std::optional<Mono>& at = loads_[task.controller].retry_pass_at;
-    at = std::clamp(at.value_or(now) + kPausePerRetry, now + kRetryDelayMax,
-                    now + kRetryPassDelayMax);
+    Load& load = loads_[task.controller];
+    if (!load.retry_pass_at) load.untracked = {clock_.now(), 0};
+    load.retry_pass_at = load.untracked.since + std::clamp(kPausePerRetry * ++load.untracked.count,
+                                                           kRetryDelayMax, kRetryPassDelayMax);
     return set_timer();
   }
   const uint32_t times = failures_.add(task, std::move(refusal));

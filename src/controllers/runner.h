@@ -62,9 +62,8 @@ class Runner final : api::Informed,
   void allocate_from(const api::AddressPool& pool) { pool_ = &pool; }
   // For the objects that one plan holds at once.
   void limit_plan_memory(size_t bytes) { plan_bytes_max_ = bytes; }
-  void retry_now() {
-    start_retry_passes(Mono{INT64_MAX});
-  }  // What has made very many tasks fail has ended.
+  // For when the cause of very many failures has ended.
+  void retry_now() { start_retry_passes(Mono{INT64_MAX}); }
   // For the keys that wait. Beyond it, keys are dropped and found again by a Rescan.
   void limit_queue_memory(size_t bytes) { queue_bytes_max_ = bytes; }
   size_t queue_bytes() const;
@@ -97,6 +96,10 @@ class Runner final : api::Informed,
   };
   struct Load {                         // of one controller
     std::optional<Mono> retry_pass_at;  // for the tasks that failed while failures_ was full
+    struct {
+      Mono since;
+      int64_t count = 0;
+    } untracked;  // those failures
     bool is_full() const;
     size_t calls = 0;      // without an answer
     size_t bytes = 0;      // of its plans that are being applied
@@ -127,7 +130,7 @@ class Runner final : api::Informed,
   ReadAhead pods_of(const Task& task);
   void read_slice();
   void run(Task task, ReadAhead* pods, PlanMemory memory);
-  void report_exceeded(const Task& task);
+  void handle_exceeded(const Task& task);
   void apply(Task task, api::Plan plan);
   void send_round(uint64_t number);
   void submit_calls(uint64_t number, const api::TurnBudget& budget);

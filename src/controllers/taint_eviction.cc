@@ -71,6 +71,29 @@ void evict(const Now& now, const Parsed& pod, api::Plan& plan) {
   plan.notes.back().call = plan.calls.size() - 1;
 }
 
+bool has_evicting_taints(const api::ObjectRef& node) {
+  return node && contains(node->text(), "\"NoExecute\"");
+}
+
+// The Pods of a crowded node that it has not started take turns, a slice in each plan.
+template <class F>
+void for_some_surplus_pods(const Now& now, const api::Key& node, api::Plan& plan, F f) {
+  constexpr size_t kSlicePods = 256;
+  constexpr Duration kPauseBetweenSlices = milliseconds(100);
+  constexpr Duration kPauseBetweenPasses = minutes(1);
+  std::optional<api::Key>& last = now.memories->of(node).last_surplus_pod;
+  const std::optional<api::Key> after = std::exchange(last, std::nullopt);
+  size_t seen = 0;
+  api::for_each_related_key(now.state, api::related(api::Relation::kUnplacedPod, {node.name}),
+                            after ? &*after : nullptr, [&](const api::Key& key) {
+                              const api::ObjectRef pod = now.state.get(api::kPod, key.ns, key.name);
+                              if (pod && api::node_of(*pod) == node.name) f(parse(pod));
+                              if (++seen == kSlicePods) last = key;
+                              return !last;
+                            });
+  if (after || last) look_again(plan, last ? kPauseBetweenSlices : kPauseBetweenPasses);
+}
+
 // The key is a Node.
 Result<api::Plan> plan_eviction(const Now& now, const api::Key& key) {
   api::Plan plan;
@@ -80,7 +103,7 @@ Result<api::Plan> plan_eviction(const Now& now, const api::Key& key) {
   const json::Node taints = node->parse(tree)["spec"]["taints"];
   std::string& doomed = now.memories->of(key).doomed;
   const std::string doomed_before = std::exchange(doomed, {});
-  for_each_pod_on(now.state, key.name, &plan, [&](const Parsed& pod) {
+  const auto judge = [&](const Parsed& pod) {
     if (pod.ref->deleting()) return;
     const Stay stay = stay_with(now, pod, taints);
     if (stay.for_ever) {
@@ -92,12 +115,11 @@ Result<api::Plan> plan_eviction(const Now& now, const api::Key& key) {
     } else if (!defer_if_full(plan)) {
       evict(now, pod, plan);
     }
-  });
+  };
+  for_each_pod_on(now.state, key.name, &plan, judge);
+  if (api::is_crowded(now.state, key.name) && has_evicting_taints(node))
+    for_some_surplus_pods(now, key, plan, judge);
   return plan;
-}
-
-bool has_evicting_taints(const api::ObjectRef& node) {
-  return node && contains(node->text(), "\"NoExecute\"");
 }
 
 void wake_node(const News& change, const api::State& state, Keys& keys) {

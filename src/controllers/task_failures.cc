@@ -6,6 +6,9 @@
 namespace coracle::controllers {
 namespace {
 
+constexpr size_t kTasksMax = 1200;
+constexpr size_t kReservedTasks = 300;
+constexpr size_t kReservedPerNamespace = 16;
 constexpr size_t kRefusalBytesMax = size_t{256} << 10;
 constexpr size_t kMessageBytesMax = size_t{32} << 10;
 
@@ -44,6 +47,18 @@ void TaskFailures::clear(const Task& task) {
 
 bool TaskFailures::contains(const Task& task) const {
   return counts_.find_after(encode_task(task)).has_value();
+}
+
+bool TaskFailures::has_room_for(const Task& task, size_t bytes_max) const {
+  if (contains(task) || (counts_.size() < kTasksMax && bytes() <= bytes_max)) return true;
+  if (counts_.size() >= kTasksMax + kReservedTasks) return false;
+  const std::string name = encode_task(task);
+  const std::string_view prefix = std::string_view(name).substr(0, name.find('\0', 1) + 1);
+  size_t neighbours = 0;
+  for (auto each = counts_.lower_bound(prefix);
+       each && each->starts_with(prefix) && neighbours < kReservedPerNamespace; each.next())
+    ++neighbours;
+  return neighbours < kReservedPerNamespace;
 }
 
 const Refusal* TaskFailures::refusal_of(const Task& task) const {

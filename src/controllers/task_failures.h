@@ -18,6 +18,8 @@ class TaskFailures {
   void clear(const Task& task);
   bool contains(const Task& task) const;
   const Refusal* refusal_of(const Task& task) const;  // null: none is known
+  // Each is retried every minute, so their number is limited. A namespace with few has a reserve.
+  bool has_room_for(const Task& task, size_t bytes_max) const;
   size_t bytes() const { return counts_.bytes() + refusal_bytes_; }
 
  private:

@@ -4,6 +4,7 @@
 // Node shows it as both in use and attached. So a volume leaves that list before it is detached.
 #include <algorithm>
 
+#include "api/pod/node_pods.h"
 #include "api/skim.h"
 #include "api/storage/csi.h"
 #include "base/bytes.h"
@@ -202,11 +203,10 @@ void wake_volumes_of_node(const News& change, const api::State& state, Keys& key
       [&keys](const api::ObjectRef& attachment) { wake_source(*attachment, keys); });
   // Pods may have been bound to it before it came.
   if (change.type != api::ChangeType::kAdded || change.is_found) return;
-  api::for_each_related(
-      state, api::related(api::Relation::kPodOnNode, {node}), [&](const api::ObjectRef& pod) {
-        wake_volumes_of_pod({{api::ChangeType::kAdded, pod->version(), {}, pod}, change.census},
-                            state, keys);
-      });
+  api::for_each_related(state, api::relevant_pods_on(state, node), [&](const api::ObjectRef& pod) {
+    wake_volumes_of_pod({{api::ChangeType::kAdded, pod->version(), {}, pod}, change.census}, state,
+                        keys);
+  });
 }
 
 constexpr Watch kAttachmentWatches[] = {{&api::kPersistentVolume, wake_if_csi_volume},

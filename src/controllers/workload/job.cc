@@ -9,6 +9,7 @@
 #include "controllers/read_ahead.h"
 #include "controllers/rows.h"
 #include "controllers/workload/job_run.h"
+#include "controllers/workload/reduction.h"
 
 namespace coracle::controllers {
 
@@ -308,6 +309,7 @@ constexpr Watch kWatches[] = {
 
 }  // namespace
 
-const Controller kJobController{"job-controller", kWatches, plan_job, nullptr, read_job_pods};
+const Controller kJobController{"job-controller", kWatches, plan_job,       nullptr,
+                                read_job_pods,    false,    reduce_workload};
 
 }  // namespace coracle::controllers

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "controllers/census.h"
+#include "controllers/summary.h"
 #include "json/extent.h"
 
 namespace coracle::controllers {
@@ -23,6 +24,14 @@ size_t creatable_pods(
       weight += 2 * json::write(value).size() + kWeightPerValue * json::extent_of(value).nodes;
   }
   const size_t limit = std::max(kPodsInAnyCluster, kPodsPerNode * now.census.nodes().size());
+  if (now.memory != nullptr && now.memory->used() > now.memory->limit() / 10 * 9) {
+    plan.notes.push_back({owner.ref, true, "TooManyPods",
+                          join({"No more Pods are created: the ", std::to_string(existing),
+                                " that exist take the ", std::to_string(now.memory->limit() >> 20),
+                                " MiB of a server's memory that one workload may use"})});
+    look_again(plan, minutes(1));
+    return 0;
+  }
   if (existing < limit)
     return std::min({missing, limit - existing, std::max<size_t>(kWeightPerPlan / weight, 1)});
   plan.notes.push_back({owner.ref, true, "TooManyPods",

@@ -14,6 +14,7 @@
 #include "controllers/rows.h"
 #include "controllers/skim.h"
 #include "controllers/workload/pod_limit.h"
+#include "controllers/workload/reduction.h"
 
 namespace coracle::controllers {
 
@@ -245,9 +246,10 @@ constexpr Watch kOldWatches[] = {
 
 }  // namespace
 
-const Controller kReplicaSetController{"replicaset-controller", kWatches, plan_replicas, nullptr,
-                                       read_replicas};
-const Controller kReplicationControllerController{"replication-controller", kOldWatches,
-                                                  plan_replicas, nullptr, read_replicas};
+const Controller kReplicaSetController{"replicaset-controller", kWatches, plan_replicas,  nullptr,
+                                       read_replicas,           false,    reduce_workload};
+const Controller kReplicationControllerController{
+    "replication-controller", kOldWatches, plan_replicas, nullptr, read_replicas, false,
+    reduce_workload};
 
 }  // namespace coracle::controllers

@@ -7,6 +7,7 @@
 #include "base/sort.h"
 #include "controllers/read_ahead.h"
 #include "controllers/rows.h"
+#include "controllers/workload/reduction.h"
 #include "controllers/workload/rollout.h"
 #include "controllers/workload/stateful.h"
 
@@ -255,7 +256,8 @@ constexpr Watch kWatches[] = {
 
 }  // namespace
 
-const Controller kStatefulSetController{"statefulset-controller", kWatches, plan_statefulset,
-                                        nullptr, read_controlled_pods};
+const Controller kStatefulSetController{
+    "statefulset-controller", kWatches, plan_statefulset, nullptr,
+    read_controlled_pods,     false,    reduce_workload};
 
 }  // namespace coracle::controllers

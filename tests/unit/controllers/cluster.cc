@@ -50,8 +50,10 @@ bool Cluster::show(const api::ObjectRef& object, api::Visitor& visitor) const {
 }
 
 void Cluster::list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const {
-  for (const auto& [place, object] : objects_) {
-    if (std::get<0>(place) != kind.plural || (!ns.empty() && std::get<1>(place) != ns)) continue;
+  for (auto at = objects_.lower_bound({kind.plural, std::string(ns), {}}); at != objects_.end();
+       ++at) {
+    const auto& [place, object] = *at;
+    if (std::get<0>(place) != kind.plural || (!ns.empty() && std::get<1>(place) != ns)) return;
     if (&kind == &api::kPod) ++pods_read;
     if (!show(object, visitor)) return;
   }

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
+#include "base/search.h"
 #include "controllers/pods.h"
 #include "port/sim/world.h"
 #include "tests/unit/controllers/cluster.h"
@@ -245,6 +246,43 @@ TEST_F(RunnerRuns, BacksOffWhenRefusedAndTellsWhy) {
   EXPECT_FALSE(cluster_.get(api::kReplicaSet, "d", "web")->parse(after)["status"]["conditions"]);
 }
 
+TEST_F(RunnerRuns, RetriesThousandsOfRefusedOwnersAtABoundedRate) {
+  constexpr size_t kOwners = 4000;
+  cluster_.refused_kind = &api::kPod;
+  cluster_.refused_with = "short of memory";
+  for (size_t i = 0; i < kOwners; ++i)
+    put("replicaset d/web-" + std::to_string(i) + " replicas=1");
+  runner_.start();
+  settle(minutes(3));
+  client_.submitted.clear();
+  settle(minutes(5));
+  EXPECT_LT(creates(api::kPod), 5u * 60 * 45);
+  cluster_.refused_kind = nullptr;
+  runner_.retry_now();
+  settle(seconds(61));
+  EXPECT_EQ(count(api::kPod), kOwners);
+}
+
+TEST_F(RunnerRuns, FurtherFailuresDoNotPostponeTheRetryOfUntrackedOnes) {
+  cluster_.refused_kind = &api::kPod;
+  cluster_.refused_with = "exceeded quota: q";
+  runner_.limit_queue_memory(4096);
+  runner_.start();
+  for (size_t i = 0; i < 100; ++i)
+    put("replicaset d/early-" + std::to_string(i) + " replicas=1");
+  settle(seconds(1));
+  put("replicaset d/web replicas=1");
+  settle(seconds(10));
+  client_.submitted.clear();
+  for (size_t i = 0; i < 6; ++i) {
+    put("replicaset d/late-" + std::to_string(i) + " replicas=1");
+    settle(seconds(20));
+  }
+  EXPECT_TRUE(std::ranges::any_of(client_.submitted, [](const api::Call& call) {
+    return call.verb == api::CallVerb::kCreate && contains(call.body, "\"web-");
+  }));
+}
+
 TEST_F(RunnerRuns, DoesNotHurryToRepeatAStatusThatIsTooLarge) {
   const auto status_writes = [&] {
     return std::ranges::count(client_.submitted, api::Subresource::kStatus,
@@ -423,6 +461,51 @@ TEST_P(RunnerWithManyPods, DiscardsAPlanWhosePodsExceedItsMemory) {
   EXPECT_EQ(creates(api::kPod), GetParam());
   ASSERT_FALSE(client_.events.empty());
   EXPECT_TRUE(client_.events[0].starts_with("Warning TooManyObjects web")) << client_.events[0];
+}
+
+TEST_F(RunnerRuns, ScalesDownWorkloadsWhosePodsExceedThePlansMemory) {
+  put("replicaset d/web replicas=300");
+  put(R"(statefulset d/db replicas=300 spec={"podManagementPolicy":"Parallel"})");
+  put(R"(job d/batch spec={"parallelism":300,"completions":300,"backoffLimit":0})");
+  runner_.start();
+  settle(seconds(10));
+  ASSERT_EQ(count(api::kPod), 900u);
+  runner_.limit_plan_memory(50'000);
+  const auto change = [this](const api::Kind& kind, const char* name, const char* field) {
+    json::Tree tree;
+    const json::Node object = cluster_.get(kind, "d", name)->parse(tree);
+    object["spec"].set(field, int64_t{2});
+    cluster_.put(kind, object);
+    client_.tell();
+  };
+  change(api::kReplicaSet, "web", "replicas");
+  change(api::kStatefulSet, "db", "replicas");
+  change(api::kJob, "batch", "parallelism");
+  settle(seconds(20));
+  EXPECT_EQ(count(api::kPod), 6u);
+  EXPECT_TRUE(cluster_.get(api::kPod, "d", "db-1"));
+  json::Tree tree;
+  EXPECT_EQ(cluster_.get(api::kJob, "d", "batch")->parse(tree)["status"]["failed"].integer(), 0);
+  EXPECT_TRUE(std::ranges::any_of(client_.events, [](const std::string& event) {
+    return event.starts_with("Warning TooManyObjects web");
+  }));
+}
+
+TEST_F(RunnerRuns, EvictsAllPodsOfACrowdedNodeInSlices) {
+  constexpr size_t kPods = 3000;
+  put("node n1 ready=True");
+  for (size_t i = 0; i < kPods; ++i)
+    put_json(api::kPod, join({R"({"metadata":{"namespace":"d","name":"p)", std::to_string(i),
+                              R"("},"spec":{"nodeName":"n1"}})"}));
+  runner_.start();
+  settle(seconds(1));
+  cluster_.pods_read = 0;
+  put("node n1 ready=True taints=full:NoExecute");
+  EXPECT_LT(settle_counting_reads(seconds(20)), 1500u);
+  size_t left = 0;
+  api::for_each(cluster_, api::kPod, {},
+                [&](const api::ObjectRef& pod) { left += !pod->deleting(); });
+  EXPECT_EQ(left, 0u);
 }
 
 // A turn has one slice of 128, one round of 64 calls, and 64 keys of one Pod each.
