@@ -180,6 +180,7 @@ void Scheduler::count_pending() {
 }
 
 void Scheduler::on_found(const api::ObjectRef& object) {
+  has_seen_pods_ = &object->kind() == &api::kPod;  // They come last.
   on_change({api::ChangeType::kAdded, object->version(), {}, object});
 }
 
@@ -234,7 +235,8 @@ void Scheduler::see_node(const api::Change& change) {
   const BoardNode* known = board_.node(name);
   if (known != nullptr && is_same(known->offer, offer)) return;
   const uint32_t by = known == nullptr ? uint32_t{kNodeAdded} : help_of(known->offer, offer);
-  if (informer_.synced() && (known == nullptr || overfull_nodes_.contains(name))) {
+  if ((informer_.synced() || has_seen_pods_) &&
+      (known == nullptr || overfull_nodes_.contains(name))) {
     nodes_to_recount_.insert(name);
     clock_.at_turn_end(*this);
   }

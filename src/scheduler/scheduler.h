@@ -253,6 +253,7 @@ class Scheduler final : public api::Relocation,
   api::Pacer retry_pacer_{clock_, *this};
   std::vector<PodName> retried_;  // of the pass, in this turn
   PodName last_parked_;
+  bool has_seen_pods_ = false;  // while the informer lists what is stored
   // Nodes that have Pods which are not counted, each with the Pod after which the search for those
   // goes on.
   std::map<std::string, std::optional<api::Key>, std::less<>> overfull_nodes_;

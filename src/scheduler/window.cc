@@ -100,28 +100,42 @@ void Scheduler::plan_refill() {
     retry_pacer_.request();
 }
 
-// Those that have had their turn in a pass go first, so Pods that were refused lately stay.
+// The Pods in the window are the first to get room that becomes free, so the least important leave
+// it first. Among equals, those that have had their turn in a pass go, and those refused lately
+// stay.
 void Scheduler::park_stuck_pods() {
   const auto is_full = [this] {
     return window_bytes_ > window_bytes_max_ / 2 && stuck_.size() > kStuckPodsMin;
   };
-  const auto park = [this](std::map<PodName, Stuck>::iterator at) {
-    const auto& [name, stuck] = *at;
-    if (queued_.contains(name) || nominees_.contains(name) || board_.placed(name) != nullptr)
-      return std::next(at);
-    parked_.add({name, stuck.what.shape->needs.priority, stuck.what.created});
-    parked_wants_ |= stuck.helped_by;
-    is_pass_due_ = is_pass_due_ || stuck.is_unreported || is_helped(stuck);
-    return stuck_.erase(at);
+  const auto priority_of = [](const auto& each) { return each.second.what.shape->needs.priority; };
+  const auto may_park = [this](const auto& each) {
+    const PodName& name = each.first;
+    return !queued_.contains(name) && !nominees_.contains(name) && board_.placed(name) == nullptr;
   };
-  for (const PodName& name : std::exchange(retried_, {})) {
-    if (const auto at = stuck_.find(name); at != stuck_.end() && is_full()) park(at);
-  }
-  auto at = stuck_.upper_bound(last_parked_);
-  for (size_t left = stuck_.size(); left > 0 && is_full(); --left) {
-    if (at == stuck_.end()) at = stuck_.begin();
-    last_parked_ = at->first;
-    at = park(at);
+  const std::vector<PodName> retried = std::exchange(retried_, {});
+  while (is_full()) {
+    std::optional<int64_t> lowest;
+    for (const auto& each : stuck_) {
+      if ((!lowest || priority_of(each) < *lowest) && may_park(each)) lowest = priority_of(each);
+    }
+    if (!lowest) return;
+    const auto park = [&](std::map<PodName, Stuck>::iterator at) {
+      if (priority_of(*at) != *lowest || !may_park(*at)) return std::next(at);
+      const auto& [name, stuck] = *at;
+      parked_.add({name, *lowest, stuck.what.created});
+      parked_wants_ |= stuck.helped_by;
+      is_pass_due_ = is_pass_due_ || stuck.is_unreported || is_helped(stuck);
+      return stuck_.erase(at);
+    };
+    for (const PodName& name : retried) {
+      if (const auto at = stuck_.find(name); at != stuck_.end() && is_full()) park(at);
+    }
+    auto at = stuck_.upper_bound(last_parked_);
+    for (size_t left = stuck_.size(); left > 0 && is_full(); --left) {
+      if (at == stuck_.end()) at = stuck_.begin();
+      last_parked_ = at->first;
+      at = park(at);
+    }
   }
 }
 

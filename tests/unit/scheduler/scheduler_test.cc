@@ -158,6 +158,21 @@ TEST_F(SchedulerRuns, KeepsPriorityAndFairnessBeyondItsWindow) {
   EXPECT_LT(std::ranges::find(order, "other") - order.begin(), 100);
 }
 
+TEST_F(SchedulerRuns, GivesFreedRoomToTheMostImportantOfManyRefusedPods) {
+  scheduler_.limit_window_memory(16 << 10);
+  put_node("n1", "1");
+  put_pod("running", "1", R"(,"nodeName":"n1")");
+  scheduler_.start();
+  put_pod("important", "1", R"(,"priority":1000,"preemptionPolicy":"Never")");
+  settle();
+  for (int i = 0; i < 500; ++i)
+    put_pod("low-" + std::to_string(i), std::to_string(501 + i) + "m");
+  world_.run_for(seconds(30));
+  remove(api::kPod, "d", "running");
+  world_.run_for(seconds(30));
+  EXPECT_EQ(bound(), Names{"important"});
+}
+
 TEST_F(SchedulerRuns, FindsParkedPodsAgainAndHoldsLittleForThem) {
   scheduler_.limit_window_memory(16 << 10);
   put_node("n1", "1");
