@@ -43,6 +43,7 @@ class Meter;
 class NodeRanges;
 class Outbound;
 class Pages;
+class MemoryShortage;
 class Pipeline;
 class Quotas;
 class ResidentObjects;
@@ -83,7 +84,7 @@ struct Parts {
   api::Usages* usages = nullptr;       // what nodes use
   port::Disk* disk = nullptr;          // that may have a database of time zones
   streams::CommandRunner* commands = nullptr;
-  std::string create_refusal = {};  // why no objects are created now
+  const MemoryShortage* shortage = nullptr;
 };
 
 struct Reply {

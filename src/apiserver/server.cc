@@ -4,6 +4,7 @@
 #include "api/crd/custom_kinds.h"
 #include "api/credential_records.h"
 #include "apiserver/admission/admission_policies.h"
+#include "apiserver/admission/memory_shortage.h"
 #include "apiserver/admission/quotas.h"
 #include "apiserver/admission/resident_objects.h"
 #include "apiserver/admission/webhooks.h"
@@ -115,6 +116,7 @@ class ApiServer::State final : public api::Feed, public port::TurnEnd, public Ti
   Meter meter;
   streams::DetachedSessions detached;
   ResidentObjects resident;
+  MemoryShortage shortage;
   NodeRanges node_ranges;
   Parts parts;
   Pipeline pipeline;
@@ -288,6 +290,7 @@ ApiServer::State::State(port::Clock& clock,
       webhooks(store),
       aggregation(store),
       resident(store),
+      shortage(store),
       node_ranges(store),
       parts{clock,         drawn,      budget,    store,       nullptr, options,          tokens,
             authenticator, authorizer, addresses, watches,     pages,   pipeline,         quotas,
@@ -453,7 +456,8 @@ void ApiServer::stop() {
 }
 
 void ApiServer::refuse_creates(std::string why) {
-  state_->parts.create_refusal = std::move(why);
+  state_->shortage.set_problem(std::move(why));
+  state_->parts.shortage = &state_->shortage;
 }
 
 void ApiServer::start() {

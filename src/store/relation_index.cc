@@ -49,13 +49,22 @@ void RelationIndex::update(const api::Object* before, const api::Object* after) 
   if (was == is) return;
   const api::Object& object = after != nullptr ? *after : *before;
   const std::string key = entry_key(object.kind(), object.ns(), object.name());
+  size_t& bytes = unpacked_bytes_[&stored_kind_of(object.kind(), object.ns(), object.name())];
   for (const api::Related group : was) {
-    if (!std::ranges::binary_search(is, group)) entries_.erase(group_prefix(group) + key);
+    if (!std::ranges::binary_search(is, group) && entries_.erase(group_prefix(group) + key))
+      bytes -= kGroupBytes + key.size();
   }
   for (const api::Related group : is) {
-    if (!std::ranges::binary_search(was, group)) entries_.insert(group_prefix(group) + key);
+    if (!std::ranges::binary_search(was, group) && entries_.insert(group_prefix(group) + key))
+      bytes += kGroupBytes + key.size();
   }
   if (object.name().size() > kNameBytesMax) note_long_name(object, !is.empty());
+}
+
+const api::Kind* RelationIndex::largest_kind() const {
+  const auto largest =
+      std::ranges::max_element(unpacked_bytes_, {}, [](const auto& each) { return each.second; });
+  return largest == unpacked_bytes_.end() ? nullptr : largest->first;
 }
 
 void RelationIndex::note_long_name(const api::Object& object, bool is_indexed) {

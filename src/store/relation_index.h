@@ -16,6 +16,7 @@ class RelationIndex {
   void update(const api::Object* before, const api::Object* after);
   void list(api::Related group, const api::Key* after, api::KeyVisitor& visitor) const;
   size_t bytes() const { return entries_.bytes() + long_name_bytes_; }
+  const api::Kind* largest_kind() const;  // by its part of bytes(); null if the index is empty
 
  private:
   std::string entry_key(const api::Kind& kind, std::string_view ns, std::string_view name) const;
@@ -25,6 +26,7 @@ class RelationIndex {
   // A role may have hundreds of owners and a name of several KiB, so its entries have a short one.
   std::map<std::string, std::string, std::less<>> long_names_;  // by that key
   size_t long_name_bytes_ = 0;
+  std::map<const api::Kind*, size_t> unpacked_bytes_;
 };
 
 }  // namespace coracle::store

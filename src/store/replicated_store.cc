@@ -206,7 +206,8 @@ Store::Figures ReplicatedStore::figures() const {
   figures.database_bytes = storage_.flusher().bytes_used();
   figures.database_capacity = storage_.flusher().capacity();
   figures.memory_bytes = storage_.state().memory_bytes();
-  figures.index_bytes = storage_.state().index_bytes();
+  figures.index_bytes = storage_.state().relations().bytes();
+  figures.most_indexed = storage_.state().relations().largest_kind();
   figures.damaged_rows = storage_.state().damaged_rows();
   figures.unreadable_key = storage_.state().unreadable_key();
   figures.rebuilt = parts_.was_rebuilt;

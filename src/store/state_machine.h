@@ -37,7 +37,7 @@ class StateMachine final : DamageListener {
   void continue_indexing() const;
   bool is_indexed() const { return !indexed_until_; }
   size_t memory_bytes() const { return ring_.bytes() + memtable_.young().bytes + digests_.bytes(); }
-  size_t index_bytes() const { return relations_.bytes(); }
+  const RelationIndex& relations() const { return relations_; }
   uint64_t objects_read() const { return slices_.reads(); }
   // `object` is what the proposer already made of the text, if it has the right version.
   Result<api::Change> apply(const Mutation& mutation, uint64_t index, api::ObjectRef object);

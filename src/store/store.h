@@ -229,6 +229,7 @@ class Store : public api::State {
     bool read_only = false;    // disk full or failed
     size_t memory_bytes = 0;   // of the history and the memtable
     size_t index_bytes = 0;
+    const api::Kind* most_indexed = nullptr;  // the kind with the largest part of index_bytes
     bool nearly_full() const { return database_bytes >= database_capacity / 5 * 4; }
   };
   virtual Figures figures() const = 0;

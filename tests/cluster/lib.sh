@@ -56,6 +56,14 @@ with_memory_cap() {  # with_memory_cap BYTES start_server|start_agent N [OPTIONS
   chmod +x "$WORK/h$3/capped"
   CORACLE=$WORK/h$3/capped "${@:2}"
 }
+# Another process of the capped daemon's cgroup takes its memory, and the kernel prefers the daemon.
+kill_for_memory() {  # kill_for_memory N
+  local group=/sys/fs/cgroup/$CGROUP_PARENT-cap$1
+  [ ! -d /sys/fs/cgroup/memory ] || group=/sys/fs/cgroup/memory/${group##*/}
+  host "$1" sh -c "echo 1000 > /proc/$(daemon_pid "$1")/oom_score_adj"
+  (echo 0 > "$group/cgroup.procs"; exec python3 -c 'taken = b"x" * (100 << 20)') || true
+  eventually 10 daemon_gone "$1"
+}
 new_token() { token_on 1 create --role "$1"; }  # new_token ROLE: made on server 1
 token_on() {  # token_on N create|list|revoke ...: on server N
   local n=$1; shift

@@ -97,8 +97,13 @@ groups:
     expr: increase(coracle_problems_total[30m]) > 0 or (coracle_problems_total unless coracle_problems_total offset 30m)
     labels: {severity: warning}
     annotations: {summary: "{{ $labels.instance }} has logged \"{{ $labels.problem }}\"; see the Events of its Node."}
+  - alert: CoracleServerShortOfMemory
+    expr: coracle_node_problem{condition=~"MemoryShort|ControllersPaused"} == 1
+    for: 1m
+    labels: {severity: critical}
+    annotations: {summary: "{{ $labels.instance }} has the condition {{ $labels.condition }}. Delete the objects that the condition of its Node names."}
   - alert: CoracleNodeProblem
-    expr: coracle_node_problem == 1
+    expr: coracle_node_problem{condition!~"MemoryShort|ControllersPaused"} == 1
     for: 5m
     labels: {severity: warning}
     annotations: {summary: "The Node of {{ $labels.instance }} has the condition {{ $labels.condition }}."}

@@ -16,6 +16,7 @@
 #include "apiserver/admission/certificate_requests.h"
 #include "apiserver/admission/consulted_objects.h"
 #include "apiserver/admission/limit_ranger.h"
+#include "apiserver/admission/memory_shortage.h"
 #include "apiserver/admission/network_warnings.h"
 #include "apiserver/admission/node_encryption.h"
 #include "apiserver/admission/node_restriction.h"
@@ -221,13 +222,8 @@ Result<> admit_image_policy(Parts&, Request& request) {
   return errors.to_error("ConfigMap", name);
 }
 
-// Nodes must be able to return, and the shortage to be reported.
 Result<> refuse_while_memory_is_short(Parts& parts, Request& request) {
-  if (parts.create_refusal.empty() || request.subresource != api::Subresource::kNone) return {};
-  const api::Kind& kind = api::stored_kind(*request.kind);
-  const bool is_stored = kind.is_custom || std::ranges::count(api::all_kinds(), &kind) > 0;
-  if (!is_stored || &kind == &api::kEvent || !request.user.node().empty()) return {};
-  return forbidden(request, parts.create_refusal);
+  return parts.shortage != nullptr ? parts.shortage->admit_create(request) : Result<>();
 }
 
 constexpr AdmissionRule kWholeRules[] = {

@@ -33,16 +33,6 @@ uint64_t percent_of_smallest(const budget::Budget& budget) {
   return 100 * std::clamp<uint64_t>(budget.request_bytes_max, smallest, 1024 * smallest) / smallest;
 }
 
-// What nodes and controllers write, and what finalizes an object, goes on.
-Result<> refuse_growth_while_memory_is_short(const Parts& parts, const Request& request) {
-  constexpr size_t kSmallGrowthBytes = 4096;
-  if (parts.create_refusal.empty() || !request.stored || request.stored->deleting() ||
-      request.http.path.empty() || !request.user.node().empty() ||
-      request.effect.text.size() <= request.stored->text().size() + kSmallGrowthBytes)
-    return {};
-  return forbidden(request, parts.create_refusal);
-}
-
 // The proxy, the Endpoints and the EndpointSlices each hold all of them again.
 Result<> check_service_ports(const Parts& parts, const Request& request) {
   constexpr uint64_t kPortsMax = 12'288;  // of the smallest server
@@ -152,7 +142,6 @@ void ResidentObjects::on_change(const api::Change& change) {
 
 Result<> ResidentObjects::admit(const Parts& parts, const Request& request) {
   constexpr uint64_t kGuaranteedBytes = 64 * 1024;  // of each namespace, whatever others have
-  TRY(refuse_growth_while_memory_is_short(parts, request));
   if (request.kind == &api::kService) TRY(check_service_ports(parts, request));
   const Group* group = group_of(*request.kind);
   if (group == nullptr) return {};

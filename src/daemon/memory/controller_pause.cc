@@ -47,10 +47,9 @@ ControllerPause::ControllerPause(ServerState& state, ControlPlane& control_plane
   paused_until_ = now + pause;
   const std::string problem =
       join({"This server was killed for memory ", std::to_string(kills),
-            " times, so it runs no scheduler and no controllers. The most numerous objects are ",
-            counts.largest,
-            ". Delete those that are not needed, by name or label. They resume once a tenth of all "
-            "objects is gone, or after ",
+            " times, so it runs no scheduler and no controllers. ", counts.advice,
+            ". Only deletions by name or label work now. The controllers resume once a tenth of "
+            "all objects is gone, or after ",
             std::to_string(pause.seconds() / 60), " minutes"});
   LOG(kError, "daemon: the controllers are paused", kv("error", problem));
   condition_.set(problem);

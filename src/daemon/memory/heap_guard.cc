@@ -34,6 +34,7 @@ HeapGuard::HeapGuard(ServerState& state, ControlPlane& control_plane)
       timer_(clock_.timer(*this)) {
   state_.store->subscribe(*this);
   condition_.set({});
+  withdraw_if_stale(state_.store->get(api::kConfigMap, api::kRecordNamespace, own_record_));
   timer_->arm(clock_.now() + kPoll);
 }
 
@@ -41,10 +42,22 @@ HeapGuard::~HeapGuard() {
   state_.store->unsubscribe(*this);
 }
 
+// The record may tell the other servers of a shortage that has ended with a restart.
+void HeapGuard::withdraw_if_stale(const api::ObjectRef& record) {
+  json::Tree tree;
+  if (!record || !problem_.empty() || api::parse_record(record, tree)["problem"].string().empty())
+    return;
+  is_record_current_ = false;
+  timer_->arm(clock_.now() + kPoll);
+}
+
 void HeapGuard::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
-  if (api::is_record(object.kind(), object.ns(), object.name()) && object.name() != own_record_ &&
-      object.name().substr(api::kRecordPrefix.size()).starts_with(kRecordType)) {
+  const bool is_record = api::is_record(object.kind(), object.ns(), object.name());
+  if (is_record && object.name() == own_record_) {
+    withdraw_if_stale(change.after);
+  } else if (is_record &&
+             object.name().substr(api::kRecordPrefix.size()).starts_with(kRecordType)) {
     json::Tree tree;
     const std::string_view problem = api::parse_record(change.after, tree)["problem"].string();
     const bool is_over = problem.empty() || change.type == api::ChangeType::kDeleted;
@@ -97,9 +110,8 @@ void HeapGuard::check() {
     announce(join({"server ", state_.node_name(),
                    " is short of memory, so no objects can be created. It holds ",
                    std::to_string(held >> 20), " MiB, and its share \"",
-                   budget_.shares.furthest_over_share().name,
-                   "\" is the furthest exceeded. The most numerous objects are ",
-                   count_objects(*state_.store).largest, "; delete those that are not needed"}));
+                   budget_.shares.furthest_over_share().name, "\" is the furthest exceeded. ",
+                   count_objects(*state_.store).advice}));
     if (is_new) LOG(kError, "daemon: refusing new objects", kv("error", problem_));
   }
   if (!is_record_current_ && !update_.is_running()) {

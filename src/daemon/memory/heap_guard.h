@@ -32,6 +32,7 @@ class HeapGuard final : api::Feed, cluster::RecordUpdate::Editor, port::Alarm {
   Result<std::string> revise(json::Node record) override;
   void on_updated(Result<> outcome) override;
   uint64_t measure();
+  void withdraw_if_stale(const api::ObjectRef& record);
   void check();
   void announce(std::string problem);
   void apply_shortages();

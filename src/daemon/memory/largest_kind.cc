@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/memory/largest_kind.h"
 
+#include <algorithm>
 #include <set>
 #include <vector>
 
@@ -10,7 +11,9 @@
 namespace coracle::daemon {
 namespace {
 
-constexpr size_t kNamespacesMax = 1000;  // that are compared
+constexpr size_t kNamespacesMax = 4096;  // that are compared
+constexpr size_t kLargeIndexBytes = size_t{4} << 20;
+constexpr uint64_t kManyObjects = 300;  // A new cluster has fewer.
 
 uint64_t count_of(const store::Store& store, const api::Kind& kind, std::string_view ns) {
   const Result<uint64_t> count =
@@ -28,24 +31,33 @@ std::vector<const api::Kind*> stored_kinds() {
   return kinds;
 }
 
-class FullestNamespace final : public api::Visitor {
- public:
-  FullestNamespace(const store::Store& store, const api::Kind& kind) : store_(store), kind_(kind) {}
-  bool visit(const api::ObjectRef& ns) override {
-    if (const uint64_t count = count_of(store_, kind_, ns->name()); count > most_) {
-      most_ = count;
-      text = join({", ", std::to_string(count), " of them in the namespace ", ns->name()});
-    }
-    return ++seen_ < kNamespacesMax;
+struct FirstObject final : api::Visitor {
+  bool visit(const api::ObjectRef& each) override {
+    object = each;
+    return false;
   }
-  std::string text;
-
- private:
-  const store::Store& store_;
-  const api::Kind& kind_;
-  uint64_t most_ = 0;
-  size_t seen_ = 0;
+  api::ObjectRef object;
 };
+
+// Empty if none has a tenth of the `total`. It skips from one namespace with such objects to the
+// next.
+std::string fullest_namespace(const store::Store& store, const api::Kind& kind, uint64_t total) {
+  std::string text;
+  std::string after;
+  uint64_t most = total / 10;
+  for (size_t seen = 0; seen < kNamespacesMax && total > most; ++seen) {
+    FirstObject first;
+    store.list_after(kind, after, first);
+    if (!first.object) break;
+    const std::string_view ns = first.object->ns();
+    const uint64_t count = count_of(store, kind, ns);
+    if (count > most) text = join({", ", std::to_string(count), " of them in the namespace ", ns});
+    most = std::max(most, count);
+    total -= std::min(total, count);
+    after = join({api::storage_prefix(kind), ns, "/\xff"});
+  }
+  return text;
+}
 
 }  // namespace
 
@@ -58,9 +70,18 @@ ObjectCounts count_objects(const store::Store& store) {
     counts.all += count;
     if (count > most) std::tie(largest, most) = std::tie(kind, count);
   }
-  FullestNamespace fullest(store, *largest);
-  if (largest->namespaced) store.list(api::kNamespace, {}, fullest);
-  counts.largest = join({std::to_string(most), " ", api::group_resource(*largest), fullest.text});
+  const store::Store::Figures figures = store.figures();
+  if (figures.index_bytes > kLargeIndexBytes) {
+    largest = figures.most_indexed;
+    most = count_of(store, *largest, {});
+  } else if (counts.all < kManyObjects) {
+    counts.advice = "It has few objects, so look for other processes that take the device's memory";
+    return counts;
+  }
+  counts.advice =
+      join({"The likely cause is ", std::to_string(most), " ", api::group_resource(*largest),
+            largest->namespaced ? fullest_namespace(store, *largest, most) : "",
+            ". Delete those that are not needed"});
   return counts;
 }
 

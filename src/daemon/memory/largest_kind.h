@@ -10,8 +10,8 @@
 namespace coracle::daemon {
 
 struct ObjectCounts {
-  uint64_t all = 0;     // apart from Events, which take no memory
-  std::string largest;  // such as "61000 pods, 60500 of them in the namespace batch"
+  uint64_t all = 0;    // apart from Events, which usually take no memory
+  std::string advice;  // a sentence without its full stop
 };
 
 ObjectCounts count_objects(const store::Store& store);  // It reads all keys, but few objects.

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/conditions.h"
 #include "api/credential_records.h"
 #include "api/network/server_addresses.h"
 #include "api/servers_annotation.h"
@@ -83,6 +84,14 @@ std::string endpoints_body(const std::vector<port::Endpoint>& servers) {
   port.set("port", int64_t{servers.front().port});
   port.set("protocol", "TCP");
   return json::write(endpoints);
+}
+
+bool is_paused(const api::State& state, std::string_view server) {
+  const api::ObjectRef node = state.get(api::kNode, {}, server);
+  json::Tree tree;
+  return node &&
+         api::find_condition(node->parse(tree)["status"], "ControllersPaused")["status"].string() ==
+             "True";
 }
 
 }  // namespace
@@ -211,7 +220,7 @@ void LeaderSide::on_turn_end() {
       [this](const store::Member& member) { return !record_of(member).forwarded.empty(); });
   if ((company || is_forwarded) && !std::exchange(keeps_endpoints_, true)) recall_ready_servers();
   if (keeps_endpoints_) publish_servers();
-  if (company && options_.is_agentless) hand_over_to_full_server();
+  if (company && (options_.is_agentless || options_.is_paused)) hand_over_to_full_server();
   if (company && !poll_->armed()) poll_->arm(clock_.now() + readiness_.poll_interval());
 }
 
@@ -232,9 +241,11 @@ void LeaderSide::hand_over_to_full_server() {
     const auto lag = std::ranges::find(standing.members, member.id, &store::Standing::Lag::id);
     if (member.id == standing.self || member.role != store::MemberRole::kVoter ||
         lag == standing.members.end() || !lag->active || lag->match < first_commit_ ||
-        !readiness_.is_ready(member.id) || !record_of(member).has_agent)
+        !readiness_.is_ready(member.id) || !record_of(member).has_agent ||
+        is_paused(store_, member.name))
       continue;
-    LOG(kInfo, "daemon: transferring leadership to a server with an agent", kv("to", member.name));
+    LOG(kInfo, "daemon: transferring leadership to a server with an agent and controllers",
+        kv("to", member.name));
     transfer_not_before_ = clock_.now() + kTransferInterval;
     return membership.transfer(member.id, *this);
   }

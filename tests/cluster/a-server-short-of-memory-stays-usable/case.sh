@@ -9,11 +9,24 @@ prints() { [[ $("${@:2}") == *"$1"* ]]; }  # prints PART COMMAND...
 metrics() { k get --raw /metrics; }
 start
 eventually_equal 20 True node_condition 6 Ready
+host 6 "$CORACLE" image load "$WORK/demo.tar" --data-dir "$WORK/h6/data" > /dev/null
+k create deployment web --image coracle.local/demo:1 -- sleep 999
+k rollout status deployment web --timeout 60s
 k create namespace runaway
 contains "the last answer" "$(many runaway labelled 20000)" "is short of memory"
 refuses "in the namespace runaway" k create configmap refused
 refuses "is short of memory" k annotate namespace runaway "large=$(printf '%05000d' 0)"
 k annotate namespace runaway small=yes
+refuses "is short of memory" k label pods -l app=web indexed=yes
+refuses "is short of memory" k create -f - <<< '{apiVersion: v1, kind: Event, involvedObject: {namespace: default},
+  metadata: {name: owned, ownerReferences: [{apiVersion: v1, kind: Node, name: h6, uid: u}]}}'
+# A running application heals, but does not grow. Devices can join.
+k delete pods -l app=web --grace-period 1
+k wait --for condition=Ready pods -l app=web --timeout 60s
+k scale deployment web --replicas 2
+eventually 20 prints "short of memory" k get replicasets -o yaml
+k delete deployment web
+token_on 6 create --role agent > /dev/null
 eventually_equal 20 True node_condition 6 MemoryShort
 contains metrics "$(metrics)" 'coracle_node_problem{condition="MemoryShort"} 1'
 contains metrics "$(metrics)" 'coracle_memory_used_bytes{component="index"}'
@@ -23,27 +36,19 @@ eventually_equal 60 False node_condition 6 MemoryShort
 k create configmap accepted
 k wait --for=delete namespace/runaway --timeout 120s
 
-# Another process of the daemon's cgroup takes its memory, and the kernel prefers the daemon.
-kill_for_memory() {
-  local group=/sys/fs/cgroup/$CGROUP_PARENT-cap6
-  [ ! -d /sys/fs/cgroup/memory ] || group=/sys/fs/cgroup/memory/${group##*/}
-  host 6 sh -c "echo 1000 > /proc/$(daemon_pid 6)/oom_score_adj"
-  (echo 0 > "$group/cgroup.procs"; exec python3 -c 'taken = b"x" * (100 << 20)') || true
-  eventually 10 daemon_gone 6
-}
 k create namespace cause
 k create -f - <<< '{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: widgets.example.com},
   spec: {group: example.com, scope: Namespaced, names: {plural: widgets, kind: Widget},
   versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]}}'
 k wait --for condition=Established crd/widgets.example.com
-many cause widget 300
-kill_for_memory
+many cause widget 1000
+kill_for_memory 6
 start
 contains metrics "$(metrics)" 'coracle_node_problem{condition="ControllersPaused"} 0'
-kill_for_memory
+kill_for_memory 6
 start
 eventually_equal 20 True node_condition 6 ControllersPaused
-contains "the message" "$(node_condition 6 ControllersPaused message)" "300 widgets.example.com, 300 of them in the namespace cause"
+contains "the message" "$(node_condition 6 ControllersPaused message)" "1000 widgets.example.com, 1000 of them in the namespace cause"
 k create deployment waiting --image coracle.local/demo:1
 sleep 2
 equal ReplicaSets "$(k get replicasets -o name)" ""

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "apiserver/admission/memory_shortage.h"
+
+#include <algorithm>
+
+#include "api/pod/pod_phase.h"
+#include "api/relations.h"
+#include "apiserver/admission/admission.h"
+
+namespace coracle::apiserver {
+namespace {
+
+constexpr size_t kOwnersMax = 4096;
+constexpr size_t kSmallGrowthBytes = 4096;
+
+std::string controller_uid(json::Node owners) {
+  for (const json::Node owner : owners) {
+    if (owner["controller"].boolean()) return std::string(owner["uid"].string());
+  }
+  return {};
+}
+
+bool is_running(const api::Object& pod) {
+  return !pod.deleting() && !api::node_of(pod).empty() && api::has_a_place(pod);
+}
+
+// The index has an entry for each label of a Pod, each owner, and so on.
+bool adds_relations(const Request& request) {
+  const Result<api::ObjectRef> after =
+      api::make_object(request.stored->kind(), request.effect.text, request.stored->version());
+  return after && api::relations_of(**after).size() > api::relations_of(*request.stored).size();
+}
+
+}  // namespace
+
+void MemoryShortage::set_problem(std::string problem) {
+  problem_ = std::move(problem);
+  if (problem_.empty()) lost_pods_.clear();
+}
+
+void MemoryShortage::on_change(const api::Change& change) {
+  const api::Object& pod = *change.after;
+  if (problem_.empty() || &pod.kind() != &api::kPod || !pod.has_owners()) return;
+  const bool is_lost = change.before && is_running(*change.before) &&
+                       (change.type == api::ChangeType::kDeleted || !is_running(pod));
+  if (!is_lost && change.type != api::ChangeType::kAdded) return;
+  json::Tree tree;
+  const std::string owner =
+      controller_uid(api::parse_part(pod, {"metadata", "ownerReferences"}, tree));
+  const auto entry = lost_pods_.find(owner);
+  if (!is_lost) {
+    if (entry != lost_pods_.end() && --entry->second == 0) lost_pods_.erase(entry);
+  } else if (!owner.empty() && (entry != lost_pods_.end() || lost_pods_.size() < kOwnersMax)) {
+    ++lost_pods_[owner];
+  }
+}
+
+// The shortage must be reported, running applications must heal, and devices must be able to join.
+bool MemoryShortage::is_exempt(const Request& request) const {
+  const api::Kind& kind = api::stored_kind(*request.kind);
+  const json::Node owners = request.object["metadata"]["ownerReferences"];
+  if (&kind == &api::kEvent) return owners.size() == 0;          // Only its owners take memory.
+  if (&kind == &api::kResourceQuota) return owners.size() == 0;  // It can stop the cause.
+  if (&kind == &api::kPod) return lost_pods_.contains(controller_uid(owners));
+  if (&kind == &api::kSecret)
+    return request.ns == "kube-system" && owners.size() == 0 &&
+           request.object["type"].string() == "bootstrap.kubernetes.io/token";
+  return !kind.is_custom && std::ranges::count(api::all_kinds(), &kind) == 0;  // It is not stored.
+}
+
+Result<> MemoryShortage::admit_create(const Request& request) const {
+  if (problem_.empty() || request.subresource != api::Subresource::kNone ||
+      !request.user.node().empty() || is_exempt(request))
+    return {};
+  return forbidden(request, problem_);
+}
+
+// What nodes and controllers write, and what finalizes an object, goes on.
+Result<> MemoryShortage::admit_update(const Request& request) const {
+  if (problem_.empty() || !request.stored || request.stored->deleting() ||
+      request.http.path.empty() || !request.user.node().empty())
+    return {};
+  if (request.effect.text.size() > request.stored->text().size() + kSmallGrowthBytes ||
+      (request.subresource == api::Subresource::kNone && adds_relations(request)))
+    return forbidden(request, problem_);
+  return {};
+}
+
+}  // namespace coracle::apiserver

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The first backstop of D26: the writes that are refused while a server is short of memory.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "apiserver/request.h"
+#include "store/store.h"
+
+namespace coracle::apiserver {
+
+class MemoryShortage final : api::Feed {
+ public:
+  explicit MemoryShortage(store::Store& store) : store_(store) { store.subscribe(*this); }
+  ~MemoryShortage() { store_.unsubscribe(*this); }
+  MemoryShortage(const MemoryShortage&) = delete;
+  MemoryShortage& operator=(const MemoryShortage&) = delete;
+
+  void set_problem(std::string problem);  // empty: the shortage has ended
+  Result<> admit_create(const Request& request) const;
+  Result<> admit_update(const Request& request) const;  // once the text to be stored is known
+
+ private:
+  void on_change(const api::Change& change) override;
+  bool is_exempt(const Request& request) const;
+
+  store::Store& store_;
+  std::string problem_;
+  // Pods that have left a node during the shortage and were not replaced, by their controller's
+  // UID.
+  std::map<std::string, size_t, std::less<>> lost_pods_;
+};
+
+}  // namespace coracle::apiserver
