@@ -117,6 +117,7 @@ void add_pod(const Object& pod, Groups& groups) {
   if (!pod.deleting() &&
       (contains(rest, R"("phase":"Succeeded")") || contains(rest, R"("phase":"Failed")")))
     groups.push_back(related(Relation::kEndedPod));
+  if (!contains(rest, "laim")) return;  // One search spares most Pods the three below.
   if (contains(rest, "\"claimName\"") || contains(rest, "\"volumeClaimTemplate\"")) {
     json::Tree tree;
     for (const json::Node volume : parse_part(pod, {"spec", "volumes"}, tree)) {

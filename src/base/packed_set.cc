@@ -18,7 +18,7 @@ void put_length(std::string& out, size_t length) {
   out += static_cast<char>(length);
 }
 
-size_t take_length(std::string_view block, size_t& at) {
+[[gnu::always_inline]] inline size_t take_length(std::string_view block, size_t& at) {
   size_t length = 0;
   for (unsigned shift = 0;; shift += 7) {
     const auto byte = static_cast<uint8_t>(block[at++]);
@@ -35,35 +35,61 @@ size_t read_entry(std::string_view block, size_t at, std::string& text) {
   return at + rest;
 }
 
-void write_entry(std::string& out, std::string_view before, std::string_view text) {
-  const auto shared = static_cast<size_t>(std::ranges::mismatch(before, text).in1 - before.begin());
-  put_length(out, shared);
-  put_length(out, text.size() - shared);
-  out += text.substr(shared);
+size_t shared_length(std::string_view a, std::string_view b) {
+  return static_cast<size_t>(std::ranges::mismatch(a, b).in1 - a.begin());
 }
 
-std::string_view first_of(std::string_view block) {
+void write_entry(std::string& out, size_t shared, std::string_view rest) {
+  put_length(out, shared);
+  put_length(out, rest.size());
+  out += rest;
+}
+
+// Given that they share `shared` bytes and no more.
+bool is_less(std::string_view a, std::string_view b, size_t shared) {
+  return shared < b.size() &&
+         (shared == a.size() || static_cast<uint8_t>(a[shared]) < static_cast<uint8_t>(b[shared]));
+}
+
+bool begins_after(std::string_view text, std::string_view block) {
   size_t at = 1;
   const size_t length = take_length(block, at);
-  return block.substr(at, length);
+  const std::string_view first(block.data() + at, length);
+  return is_less(text, first, shared_length(text, first));
 }
 
 // The first entry of a block that is not less than a text; `begin` is the block's size if none is.
 struct BlockPlace {
-  std::string before;
-  std::string text;
   size_t begin = 0;
   size_t end = 0;
+  size_t shared_before = 0;  // by the text and the entry before this one
+  size_t shared = 0;         // by the text and this entry
+  std::string_view rest;     // of this entry, after that
+  bool is_equal = false;
 };
 
+// It unpacks no entry. One that shares more with its predecessor than the text does is still less.
 BlockPlace find_place(std::string_view block, std::string_view text) {
-  BlockPlace place;
-  for (; place.begin < block.size(); place.begin = place.end) {
-    place.end = read_entry(block, place.begin, place.text);
-    if (place.text >= text) break;
-    read_entry(block, place.begin, place.before);
+  size_t matched = 0;
+  for (size_t at = 0; at < block.size();) {
+    const size_t begin = at;
+    const size_t inherited = take_length(block, at);
+    const size_t length = take_length(block, at);
+    const std::string_view rest(block.data() + at, length);
+    at += length;
+    if (inherited > matched) continue;
+    const std::string_view wanted = text.substr(inherited);
+    const size_t more = shared_length(rest, wanted);
+    if (!is_less(rest, wanted, more))
+      return {begin,
+              at,
+              matched,
+              inherited + more,
+              rest.substr(more),
+              more == length && more == wanted.size()};
+    matched = inherited + more;
   }
-  return place;
+  return {block.size(), block.size(), matched, 0, {}, false};
 }
 
 }  // namespace
@@ -88,20 +114,26 @@ void PackedSet::Cursor::next() {
 }
 
 size_t PackedSet::block_of(std::string_view text) const {
-  const auto above = std::ranges::upper_bound(blocks_, text, {}, first_of);
+  const auto above = std::upper_bound(blocks_.begin(), blocks_.end(), text, begins_after);
   return above == blocks_.begin() ? 0 : static_cast<size_t>(above - blocks_.begin()) - 1;
 }
 
 PackedSet::Cursor PackedSet::lower_bound(std::string_view text) const {
-  Cursor cursor(blocks_, block_of(text));
-  while (cursor && *cursor < text)
-    cursor.next();
+  const size_t block = block_of(text);
+  if (blocks_.empty()) return {blocks_, block};
+  const BlockPlace place = find_place(blocks_[block], text);
+  if (place.begin == blocks_[block].size()) return {blocks_, block + 1};
+  Cursor cursor(blocks_, blocks_.size());
+  cursor.block_ = block;
+  cursor.begin_ = place.begin;
+  cursor.end_ = place.end;
+  cursor.text_.reserve(place.shared + place.rest.size());
+  cursor.text_.append(text.substr(0, place.shared)).append(place.rest);
   return cursor;
 }
 
 bool PackedSet::contains(std::string_view text) const {
-  const Cursor cursor = lower_bound(text);
-  return cursor && *cursor == text;
+  return !blocks_.empty() && find_place(blocks_[block_of(text)], text).is_equal;
 }
 
 std::optional<std::string> PackedSet::find_after(std::string_view prefix) const {
@@ -119,11 +151,10 @@ bool PackedSet::insert(std::string_view text) {
   const size_t block = block_of(text);
   if (blocks_.empty()) blocks_.emplace_back();
   const BlockPlace place = find_place(blocks_[block], text);
-  const bool has_next = place.begin < blocks_[block].size();
-  if (has_next && place.text == text) return false;
+  if (place.is_equal) return false;
   std::string entries;
-  write_entry(entries, place.before, text);
-  if (has_next) write_entry(entries, text, place.text);
+  write_entry(entries, place.shared_before, text.substr(place.shared_before));
+  if (place.begin < blocks_[block].size()) write_entry(entries, place.shared, place.rest);
   splice(block, place.begin, place.end, entries);
   ++size_;
   if (blocks_[block].size() > kBlockBytesMax) split(block);
@@ -134,11 +165,13 @@ bool PackedSet::erase(std::string_view text) {
   if (blocks_.empty()) return false;
   const size_t block = block_of(text);
   BlockPlace place = find_place(blocks_[block], text);
-  if (place.begin == blocks_[block].size() || place.text != text) return false;
+  if (!place.is_equal) return false;
   std::string entries;
   if (place.end < blocks_[block].size()) {
-    place.end = read_entry(blocks_[block], place.end, place.text);
-    write_entry(entries, place.before, place.text);
+    std::string next(text);
+    place.end = read_entry(blocks_[block], place.end, next);
+    const size_t shared = std::min(place.shared_before, shared_length(text, next));
+    write_entry(entries, shared, std::string_view(next).substr(shared));
   }
   splice(block, place.begin, place.end, entries);
   --size_;
@@ -178,7 +211,7 @@ void PackedSet::split(size_t block) {
   }
   if (begin == 0) return;
   std::string second;
-  write_entry(second, {}, text);
+  write_entry(second, 0, text);
   second += bytes.substr(end);
   splice(block, begin, bytes.size(), {});
   blocks_.emplace(blocks_.begin() + static_cast<ptrdiff_t>(block) + 1);

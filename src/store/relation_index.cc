@@ -19,6 +19,10 @@ std::string group_prefix(api::Related group) {
   return prefix;
 }
 
+bool is_of_selectors(api::Related group) {
+  return api::relation_of(group) == api::Relation::kSelector;
+}
+
 // All versions of a custom kind share their keys.
 const api::Kind& stored_kind_of(const api::Kind& kind, std::string_view ns, std::string_view name) {
   const api::Kind* stored =
@@ -51,12 +55,16 @@ void RelationIndex::update(const api::Object* before, const api::Object* after) 
   const std::string key = entry_key(object.kind(), object.ns(), object.name());
   size_t& bytes = unpacked_bytes_[&stored_kind_of(object.kind(), object.ns(), object.name())];
   for (const api::Related group : was) {
-    if (!std::ranges::binary_search(is, group) && entries_.erase(group_prefix(group) + key))
+    if (!std::ranges::binary_search(is, group) && entries_.erase(group_prefix(group) + key)) {
       bytes -= kGroupBytes + key.size();
+      if (is_of_selectors(group)) --selectors_by_hash_[static_cast<uint8_t>(group)];
+    }
   }
   for (const api::Related group : is) {
-    if (!std::ranges::binary_search(was, group) && entries_.insert(group_prefix(group) + key))
+    if (!std::ranges::binary_search(was, group) && entries_.insert(group_prefix(group) + key)) {
       bytes += kGroupBytes + key.size();
+      if (is_of_selectors(group)) ++selectors_by_hash_[static_cast<uint8_t>(group)];
+    }
   }
   if (object.name().size() > kNameBytesMax) note_long_name(object, !is.empty());
 }
@@ -77,6 +85,7 @@ void RelationIndex::note_long_name(const api::Object& object, bool is_indexed) {
 void RelationIndex::list(api::Related group,
                          const api::Key* after,
                          api::KeyVisitor& visitor) const {
+  if (is_of_selectors(group) && selectors_by_hash_[static_cast<uint8_t>(group)] == 0) return;
   const std::string prefix = group_prefix(group);
   const std::string first =
       after == nullptr ? prefix : prefix + entry_key(*after->kind, after->ns, after->name) + '\0';

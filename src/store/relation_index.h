@@ -2,6 +2,7 @@
 // The keys of the objects in each group of api/relations.h.
 #pragma once
 
+#include <array>
 #include <map>
 #include <string>
 
@@ -22,6 +23,8 @@ class RelationIndex {
   std::string entry_key(const api::Kind& kind, std::string_view ns, std::string_view name) const;
   void note_long_name(const api::Object& object, bool is_indexed);
 
+  // Each new Pod asks for many groups of selectors, nearly all of them empty.
+  std::array<uint32_t, 256> selectors_by_hash_{};
   PackedSet entries_;  // the group, and then the key
   // A role may have hundreds of owners and a name of several KiB, so its entries have a short one.
   std::map<std::string, std::string, std::less<>> long_names_;  // by that key
