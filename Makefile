@@ -45,7 +45,7 @@
 #   make upgrade-test      build each release from git and upgrade a running cluster from it (RELEASE=one commit, RELEASED=its binary)
 #   make history-test      clients and faults against three servers, then a check of the history (SEED=n, HISTORY_SECONDS=60)
 #   make chaos-test        a whole cluster with workloads under faults; four minutes a seed (SEEDS="1 2 3", JOBS=2 at once)
-#   make large-store-test  three slow servers with 640 MiB of Secrets, 100 new agents, or a claim of 10 GiB; needs 25 GiB of disk
+#   make large-store-test  640 MiB of Secrets, 100,000 Pods, 1,000 Nodes, 100 new agents, or a claim of 10 GiB; needs 25 GiB of disk
 #   make fleet-test        three servers of 128 MiB with 1,000 agents, ten of them real; needs 6 GiB of memory
 #   make soak-test         Pods come and go, and memory, descriptors, mounts, rules and disk use must stay flat (SOAK_MINUTES=150)
 #   make field-test        mishaps of devices in the field: clocks, disks, replacements and networks (CASES="a b": those cases)

@@ -31,6 +31,11 @@ def labelled(number, _argument):
     return "pods", {"metadata": metadata, "spec": {"schedulerName": "none", "containers": [CONTAINER]}}
 
 
+def node(_number, _argument):
+    images = [{"names": [f"example.com/image-{each}:1", f"example.com/image-{each}@sha256:{each:064}"]} for each in range(50)]
+    return "nodes", {"metadata": {}, "spec": {"unschedulable": True}, "status": {"images": images}}
+
+
 def widget(_number, _argument):
     """The caller defines the kind."""
     return "widgets", {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {}}
@@ -53,7 +58,7 @@ def create(server, path, body):
 
 
 def main(address, namespace, shape, count, argument=None):
-    make = {each.__name__: each for each in (owned, pending, bound, labelled, widget)}[shape]
+    make = {each.__name__: each for each in (owned, pending, bound, labelled, node, widget)}[shape]
     tls, refusals = context(), []
 
     def write(first):
@@ -62,7 +67,8 @@ def main(address, namespace, shape, count, argument=None):
             resource, body = make(number, argument)
             body["metadata"].setdefault("name", f"{shape}-{number}")
             prefix = "/apis/" + body["apiVersion"] if "apiVersion" in body else "/api/v1"
-            if refusal := create(server, f"{prefix}/namespaces/{namespace}/{resource}", body):
+            scope = "" if resource == "nodes" else f"/namespaces/{namespace}"
+            if refusal := create(server, f"{prefix}{scope}/{resource}", body):
                 refusals.append(refusal)
             if refusals:
                 break
