@@ -113,6 +113,7 @@ class Command {
   virtual size_t queued() const = 0;
   virtual void resize(uint16_t columns, uint16_t rows) = 0;
   virtual void pause_output(bool paused) = 0;
+  virtual void on_client_gone() {}  // The command runs on.
 };
 
 // Destroying it lets go: the shim and its containers go on.

@@ -67,7 +67,7 @@ Budget::Budget(port::Clock& clock, size_t memory_bytes)
       sessions(clock, {"sessions", "streaming sessions", 0, 96, 0}),
       logs(clock, {"logs", "open log requests", 0, 96, 0}),
       // With the least memory, probes and hooks each take half of the children's share. The exec
-      // commands of one namespace can take all of it, so that an administrator is never locked out.
+      // commands of one namespace can take all of it.
       probe_commands(clock,
                      {"probe_commands", "commands of probes", 0, scaled(8, memory_bytes), 0}),
       hook_commands(clock, {"hook_commands", "commands of hooks", 0, scaled(8, memory_bytes), 0}),

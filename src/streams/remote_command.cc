@@ -235,6 +235,7 @@ bool CommandSession::detach(SessionOwner& owner) {
   if (running_ == nullptr || !outlives_client()) return false;
   over_ = true;
   keeper_ = &owner;
+  running_->on_client_gone();
   place_.clock.cancel_turn_end(*this);
   if (!std::exchange(input_over_, true)) running_->close_input();
   if (std::exchange(output_paused_, false)) running_->pause_output(false);

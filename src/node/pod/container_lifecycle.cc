@@ -28,6 +28,31 @@ void ContainerLifecycle::mark_running(size_t index, json::Node pod) {
   if (pod) probes_.start(index, pod);
 }
 
+// All containers wait together, since a hook may need the others. The grace period begins
+// afterwards.
+bool ContainerLifecycle::has_turn_to_stop(size_t index, json::Node pod) {
+  constexpr Duration kUrgentGrace = seconds(2);  // as of an eviction or a forced deletion
+  if (stop_turn_since_ || record_.phase != Phase::kStopping) return true;
+  const Mono now = context_.now();
+  const auto has_command = [](const ContainerSpec& spec) {
+    return static_cast<bool>(spec.node["lifecycle"]["preStop"]["exec"]);
+  };
+  const AttemptPlace place = sandbox_.attempt_place(index);
+  if (!pod || place.hook_commands == nullptr ||
+      std::ranges::none_of(containers_of(pod), has_command))
+    return true;
+  if (stop_turn_.is_open()) record_.stopping_since = now;
+  if (stop_deadline(pod, record_, index, now) <= now + kUrgentGrace) {
+    stop_turn_.close();
+  } else if (stop_turn_.amount() == 0) {
+    if (stop_turn_.is_waiting()) return false;
+    stop_turn_.open(*place.hook_commands, place.owner);
+    if (!stop_turn_.request(1, *this, std::nullopt)) return false;
+  }
+  stop_turn_since_ = now;
+  return true;
+}
+
 void ContainerLifecycle::stop(size_t index, json::Node pod) {
   ContainerState& state = record_.containers[index];
   const Mono now = context_.now();
@@ -104,28 +129,8 @@ void ContainerLifecycle::on_hook(size_t container, HookType type, bool ok, std::
   }
 }
 
-// The time that a preStop hook waits for its turn is not taken from the grace period.
-void ContainerLifecycle::count_grace_from_start(Hook& hook, json::Node pod) {
-  constexpr Duration kUrgentGrace = seconds(2);  // as of an eviction or a forced deletion
-  if (hook.container() >= record_.containers.size()) return;
-  ContainerState& state = record_.containers[hook.container()];
-  if (!state.hook_until || !state.stopped_at) return;
-  const Mono now = context_.now();
-  if (record_.shutdown_by ||
-      stop_deadline(pod, record_, hook.container(), now) <= now + kUrgentGrace)
-    hook.start_now();
-  const Mono start = hook.started_at().value_or(now);
-  if (start <= *state.stopped_at) return;
-  state.stopped_at = start;
-  if (record_.phase == Phase::kStopping)
-    record_.stopping_since = std::max(record_.stopping_since, start);
-  if (!hook.over()) state.hook_until = stop_deadline(pod, record_, hook.container(), start);
-}
-
 void ContainerLifecycle::begin_step(json::Node pod) {
   cancelled_.clear();
-  for (const std::unique_ptr<Hook>& hook : hooks_)
-    count_grace_from_start(*hook, pod);
   std::erase_if(hooks_, [](const auto& hook) { return hook->over(); });
   for (size_t i = 0; i < record_.containers.size(); ++i) {
     ContainerState& state = record_.containers[i];
@@ -141,6 +146,13 @@ void ContainerLifecycle::begin_step(json::Node pod) {
 }
 
 void ContainerLifecycle::end_step() {
+  const bool holds_turn =
+      stop_turn_since_ && !hooks_.empty() && context_.now() < *stop_turn_since_ + kHookTurnMax;
+  if (holds_turn && stop_turn_.is_open())
+    context_.wake(*stop_turn_since_ + kHookTurnMax);
+  else if (!stop_turn_.is_waiting() ||
+           !std::ranges::any_of(record_.containers, &ContainerState::alive))
+    stop_turn_.close();
   for (const ContainerState& state : record_.containers) {
     if (state.hook_until) context_.wake(*state.hook_until);
   }

@@ -14,7 +14,7 @@
 
 namespace coracle::node {
 
-class ContainerLifecycle final : HookListener {
+class ContainerLifecycle final : HookListener, budget::Waiter {
  public:
   ContainerLifecycle(PodContext& context, PodSandbox& sandbox, PodProbes& probes)
       : context_(context),
@@ -22,17 +22,22 @@ class ContainerLifecycle final : HookListener {
         probes_(probes) {}
 
   void on_started(size_t index, json::Node pod);
+  bool has_turn_to_stop(size_t index, json::Node pod);  // false: a step follows when it has
   void stop(size_t index, json::Node pod);
   void signal(size_t index);  // after preStop
   void kill(size_t index);
   void on_exited(size_t index);
-  void cancel_all() { hooks_.clear(); }
+  void cancel_all() {
+    hooks_.clear();
+    stop_turn_.close();
+  }
   void begin_step(json::Node pod);
   void end_step();
 
  private:
   void mark_running(size_t index, json::Node pod);
-  void count_grace_from_start(Hook& hook, json::Node pod);
+  void on_granted(budget::Reservation&) override { context_.schedule(); }
+  void on_refused(budget::Reservation&, const Error&) override {}  // It waits without a limit.
   void send_stop_signal(size_t index);
   void start_hook(size_t index, HookType type, json::Node container, Duration limit);
   void on_hook(size_t container, HookType type, bool ok, std::string_view why) override;
@@ -43,6 +48,8 @@ class ContainerLifecycle final : HookListener {
   PodProbes& probes_;
   std::vector<std::unique_ptr<Hook>> hooks_;
   std::vector<std::unique_ptr<Hook>> cancelled_;  // until the next step: one may be calling
+  budget::Reservation stop_turn_;                 // for the commands of its preStop hooks
+  std::optional<Mono> stop_turn_since_;
 };
 
 }  // namespace coracle::node

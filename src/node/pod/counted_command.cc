@@ -18,11 +18,12 @@ class CountedCommand final : public port::Command {
   size_t queued() const override { return command_->queued(); }
   void resize(uint16_t columns, uint16_t rows) override { command_->resize(columns, rows); }
   void pause_output(bool paused) override { command_->pause_output(paused); }
+  void on_client_gone() override { turn_.reset(); }
 
  private:
   const std::unique_ptr<port::Command> command_;
   const budget::ChildCharge charge_;
-  const std::unique_ptr<budget::Reservation> turn_;
+  std::unique_ptr<budget::Reservation> turn_;
 };
 
 }  // namespace

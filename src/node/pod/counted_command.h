@@ -12,7 +12,7 @@
 
 namespace coracle::node {
 
-// The result holds `turn` for as long as it exists.
+// The result holds `turn` until it ends or its client leaves.
 Result<std::unique_ptr<port::Command>> counted(Result<std::unique_ptr<port::Command>> command,
                                                budget::Shares& shares,
                                                std::unique_ptr<budget::Reservation> turn = nullptr);

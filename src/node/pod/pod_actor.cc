@@ -295,6 +295,7 @@ bool PodActor::perform(const Action& action, json::Node pod) {
       if (record_.phase == Phase::kRunning && !record_.shutdown_by &&
           node_.health.has_disk_problem())
         return false;
+      if (!lifecycle_.has_turn_to_stop(action.container, pod)) return false;
       lifecycle_.stop(action.container, pod);
       return true;
     case ActionType::kSignal:

@@ -5,13 +5,6 @@
 
 namespace coracle::node {
 
-namespace {
-
-// A hook may be waiting for a Pod whose own hook has no turn, so none waits for ever.
-constexpr Duration kTurnPatience = minutes(5);
-
-}  // namespace
-
 std::string_view hook_field(HookType type) {
   return type == HookType::kPostStart ? "postStart" : "preStop";
 }
@@ -32,21 +25,18 @@ Hook::Hook(const AttemptPlace& place,
   if (const json::Node sleep = action["sleep"]) {
     const Duration wanted =
         seconds(std::clamp<int64_t>(sleep["seconds"].integer(), 0, limit.seconds()));
-    started_at_ = place.clock.now();
     timer_->arm(place.clock.now() + wanted);
     return;
   }
   deed_ = read_deed(action, container, ip);
   deed_.any_status = true;
-  if (place.hook_commands != nullptr && deed_.way == Way::kCommand)
+  if (place.hook_commands != nullptr && deed_.way == Way::kCommand && type == HookType::kPostStart)
     turn_.open(*place.hook_commands, place.owner);
-  if (turn_.request(1, *this, kTurnPatience)) start_now();
+  if (turn_.request(1, *this, std::nullopt)) begin();
 }
 
-void Hook::start_now() {
-  if (started_at_) return;
-  started_at_ = place_.clock.now();
-  if (turn_.is_waiting()) turn_.cancel_request();
+void Hook::begin() {
+  if (turn_.is_open()) timer_->arm(place_.clock.now() + kHookTurnMax);
   Attempt::Done& done = *this;
   attempt_ = begin_attempt(place_, deed_, limit_, done);
 }
@@ -59,6 +49,7 @@ void Hook::on_attempt(bool ok, std::string_view why) {
 }
 
 void Hook::on_alarm(port::Timer&) {
+  if (attempt_ != nullptr) return turn_.close();
   on_attempt(true, {});
 }
 

@@ -4,12 +4,14 @@
 
 #include <cstddef>
 #include <memory>
-#include <optional>
 #include <string_view>
 
 #include "node/probe/attempt.h"
 
 namespace coracle::node {
+
+// A hook may run for long, or wait for a Pod whose own hook has no turn. So a turn ends after this.
+inline constexpr Duration kHookTurnMax = seconds(30);
 
 enum class HookType : uint8_t { kPostStart, kPreStop };
 
@@ -32,21 +34,18 @@ class Hook final : Attempt::Done, port::Alarm, budget::Waiter {
        HookListener& listener);
   size_t container() const { return container_; }
   bool over() const { return over_; }
-  // Commands take turns, and the limit counts from the start. Unset: it still waits.
-  std::optional<Mono> started_at() const { return started_at_; }
-  void start_now();
 
  private:
   void on_attempt(bool ok, std::string_view why) override;
   void on_alarm(port::Timer& timer) override;
-  void on_granted(budget::Reservation&) override { start_now(); }
-  void on_refused(budget::Reservation&, const Error&) override { start_now(); }
+  void on_granted(budget::Reservation&) override { begin(); }
+  void on_refused(budget::Reservation&, const Error&) override {}  // It waits without a limit.
+  void begin();
 
   const AttemptPlace place_;
   const Duration limit_;
   Deed deed_;
-  budget::Reservation turn_;
-  std::optional<Mono> started_at_;
+  budget::Reservation turn_;  // of a postStart command; a Pod that ends takes one for all its hooks
   const size_t container_;
   const HookType type_;
   HookListener& listener_;

@@ -13,7 +13,9 @@ most_at_once() { awk '{ running += $1 == "+" ? 1 : -1; if (running > most) most 
 k create -f - <<< "{apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {replicas: 20, selector: {matchLabels: {a: b}},
   template: {metadata: {labels: {a: b}}, spec: {terminationGracePeriodSeconds: 10, volumes: [{name: marks, hostPath: {path: '$marks'}}],
   containers: [{name: main, image: 'coracle.local/demo:1', command: [sh, -c, 'trap exit TERM; sleep 999 & wait'],
-  volumeMounts: [{name: marks, mountPath: /marks}], lifecycle: {postStart: $(hook start), preStop: $(hook stop)}}]}}}}"
+  volumeMounts: [{name: marks, mountPath: /marks}], lifecycle: {postStart: $(hook start), preStop: $(hook stop)}},
+  {name: peer, image: 'coracle.local/demo:1', command: [sh, -c, 'trap \"echo \$HOSTNAME >> /marks/peers; exit\" TERM; sleep 999 & wait'],
+  volumeMounts: [{name: marks, mountPath: /marks}]}]}}}}"
 k rollout status deployment a --timeout 120s
 
 commands() { host 6 pgrep -cf '^sleep 777'; }
@@ -24,11 +26,17 @@ for _ in $(seq 16); do
 done
 eventually_equal 60 16 commands
 refuses "commands of kubectl exec" k exec deployment/a -- true
-host 6 pkill -f '^sleep 777'
+kill "${clients[@]}"
 wait "${clients[@]}" || true
 eventually 10 k exec deployment/a -- true
+equal "commands that outlive their clients" "$(commands)" 16
 
-k delete deployment a --cascade=foreground --timeout 120s
+# The other containers of a Pod wait with the hook.
+k delete deployment a --cascade=foreground --wait=false
+eventually 60 grep -q -- - "$marks/stop"
+peers=$(wc -l < "$marks/peers")
+[ "$peers" -le $(($(grep -c + "$marks/stop") + 8)) ] || fail "$peers Pods have begun to end before their hooks"
+k wait --for delete deployment/a --timeout 120s
 for phase in start stop; do
   equal "$phase hooks that ended" "$(grep -c -- - "$marks/$phase")" 20
   [ "$(most_at_once $phase)" -le 8 ] || fail "$(most_at_once $phase) $phase hooks ran at once"
