@@ -44,8 +44,8 @@ api::Plan reduce_workload(const Now& now, const api::Key& key) {
   const Parsed owner = parse(object);
   const bool is_stateful = key.kind == &api::kStatefulSet;
   const auto wanted = static_cast<size_t>(std::max<int64_t>(wanted_pods(owner), 0));
-  std::vector<std::string> unbound;
-  std::vector<std::string> bound;
+  std::vector<std::string> pending;
+  std::vector<std::string> running;
   size_t active = 0;
   size_t reads = 0;
   const api::Key first{&api::kPod, key.ns, {}};
@@ -57,20 +57,23 @@ api::Plan reduce_workload(const Now& now, const api::Key& key) {
         json::Tree tree;
         if (!pod || !is_controlled_by(parse_head(*pod, tree), object->uid())) return true;
         if (pod->deleting()) {
-          release(owner, pod, plan);
+          // The result of a Pod that has ended waits for a plan that can count it.
+          if (!api::has_ended(*pod) || object->deleting() || is_finished_job(owner.node))
+            release(owner, pod, plan);
         } else if (!api::has_ended(*pod) && (!is_stateful || is_unused_ordinal(owner, *pod))) {
           ++active;
-          std::vector<std::string>& names = api::node_of(*pod).empty() ? unbound : bound;
+          std::vector<std::string>& names =
+              api::skim(pod->text(), {"status", "phase"}) == "Running" ? running : pending;
           if (names.size() < kDeletionsMax) names.push_back(each.name);
         }
-        const bool has_enough = unbound.size() == kDeletionsMax && active >= wanted + kDeletionsMax;
+        const bool has_enough = pending.size() == kDeletionsMax && active >= wanted + kDeletionsMax;
         return ++reads < kReadsMax && plan.calls.size() < kDeletionsMax && !has_enough;
       });
   if (object->deleting()) return plan;  // The garbage collector deletes its Pods, or orphans them.
   const size_t surplus = is_stateful ? active : active - std::min(active, wanted);
-  unbound.insert(unbound.end(), bound.begin(), bound.end());
-  unbound.resize(std::min({surplus, unbound.size(), kDeletionsMax}));
-  for (const std::string& name : unbound) {
+  pending.insert(pending.end(), running.begin(), running.end());
+  pending.resize(std::min({surplus, pending.size(), kDeletionsMax}));
+  for (const std::string& name : pending) {
     const api::ObjectRef pod = now.state.get(api::kPod, key.ns, name);
     release(owner, pod, plan);  // first, so that it does not count as failed
     plan.calls.push_back(delete_call(*pod));

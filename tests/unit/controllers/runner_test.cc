@@ -491,6 +491,25 @@ TEST_F(RunnerRuns, ScalesDownWorkloadsWhosePodsExceedThePlansMemory) {
   }));
 }
 
+TEST_F(RunnerRuns, CountsAPodThatEndedWhileItsJobExceededThePlansMemory) {
+  put(R"(job d/batch spec={"parallelism":300,"completions":900})");
+  runner_.start();
+  settle(seconds(10));
+  runner_.limit_plan_memory(50'000);
+  json::Tree tree;
+  const json::Node pod = std::ranges::max(cluster_.all(), {}, [](const api::ObjectRef& each) {
+                           return &each->kind() == &api::kPod;
+                         })->parse(tree);
+  pod["metadata"].set("deletionTimestamp", "2020-01-01T00:00:00Z");
+  pod.object("status").set("phase", "Succeeded");
+  cluster_.put(api::kPod, pod);
+  client_.tell();
+  settle(seconds(10));
+  runner_.limit_plan_memory(SIZE_MAX);
+  settle(minutes(2));
+  EXPECT_EQ(cluster_.get(api::kJob, "d", "batch")->parse(tree)["status"]["succeeded"].integer(), 1);
+}
+
 TEST_F(RunnerRuns, EvictsAllPodsOfACrowdedNodeInSlices) {
   constexpr size_t kPods = 3000;
   put("node n1 ready=True");
