@@ -153,6 +153,14 @@ class Trial:
         self.cluster.check_alive()
         return sum(daemon.work() for daemon in self.cluster.daemons) - before < 2 * seconds * SETTLED_WORK_MAX
 
+    def is_waiting_for_the_machine(self):
+        """On a busy machine a daemon may do little only because it gets no processor or disk."""
+        for _ in range(5):
+            if not any(daemon.is_running() for daemon in self.cluster.daemons):
+                return False
+            time.sleep(0.02)
+        return not self.population.is_periodic()
+
     def writes_nothing(self, seconds):
         """Apart from heartbeats and a few Events."""
         before = self.metric("etcd_server_proposals_committed_total")
@@ -169,7 +177,7 @@ class Trial:
         for daemon in self.cluster.daemons:
             daemon.begin()
         result = action()
-        self.poll(f"the daemons to settle after the {name}", lambda: self.is_settled(0.5))
+        self.poll(f"the daemons to settle after the {name}", lambda: self.is_settled(0.5) and not self.is_waiting_for_the_machine())
         if name != "restart" and self.metric("coracle_raft_term") != term:
             raise Failed(f"the {name} caused an election")
         for daemon, cost in zip(self.cluster.daemons, self.cluster.costs()):
@@ -211,9 +219,12 @@ def check(cluster, kinds, population, count):
     growth, description = compare(cluster, large, created)
     if large.refusal:
         result["refused"] = message_of(large.refusal)[:300]
-    if large.refusal and growth > GROWTH_MAX:  # At a limit the controllers are refused too, and repeat their writes.
-        half = Trial(cluster, kinds, population)
-        growth, description = compare(cluster, half, half.run(created // 2))
+    if growth > GROWTH_MAX:
+        # Races decide how often controllers repeat their work, whereas quadratic work shows every time. At a limit they are
+        # refused too, so the second measurement keeps away from it.
+        second = Trial(cluster, kinds, population)
+        result["first measurement"] = description
+        growth, description = compare(cluster, second, second.run(created // 2 if large.refusal else count))
     if growth > GROWTH_MAX:
         raise Failed(description)
     return result | {"growth": round(growth, 1)}

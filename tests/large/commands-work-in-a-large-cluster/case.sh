@@ -35,6 +35,6 @@ timed volume move data --to h7
 timed volume export data "$PWD/data.tar"
 equal "the claim's file" "$(tar -xOf data.tar ./note)" kept
 timed volume import --force data "$PWD/data.tar"
-timed support-bundle "$PWD/bundle.tar.gz"
-tar -tzf bundle.tar.gz > /dev/null
+host 6 "$CORACLE" support-bundle "$PWD/bundle.tar.gz" --kubeconfig "$KUBECONFIG"
+contains "the bundle" "$(tar -tzf bundle.tar.gz)" pods
 daemon_alive 6
