@@ -158,7 +158,9 @@ ObjectRef find_free_volume(const State& state, json::Node claim) {
            compare_quantities(best_size, storage_of(claim["spec"]["resources"]["requests"])) > 0;
   };
   for (const Related group : free_volumes_for(state, claim)) {
-    if (!best) for_each_spread(state, group, claim["metadata"]["uid"].string(), compare);
+    // Only the groups of sizes are in order.
+    if (!best || claim["spec"]["selector"])
+      for_each_spread(state, group, claim["metadata"]["uid"].string(), compare);
   }
   return best;
 }

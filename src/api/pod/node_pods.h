@@ -9,7 +9,7 @@
 
 namespace coracle::api {
 
-inline constexpr size_t kCrowdedNodePods = 1024;
+inline constexpr size_t kCrowdedNodePods = 2048;  // with up to 1,000 that have ended
 
 inline bool is_crowded(const State& state, std::string_view node) {
   return count_related(state, related(Relation::kPodOnNode, {node}), kCrowdedNodePods) ==
