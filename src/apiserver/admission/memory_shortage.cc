@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/device/kinds.h"
 #include "api/pod/pod_phase.h"
 #include "api/relations.h"
 #include "apiserver/admission/admission.h"
@@ -10,7 +11,8 @@
 namespace coracle::apiserver {
 namespace {
 
-constexpr size_t kOwnersMax = 4096;
+constexpr size_t kOwnersMax = 1024;
+constexpr size_t kReplacementsMax = 256;
 constexpr size_t kSmallGrowthBytes = 4096;
 
 std::string controller_uid(json::Node owners) {
@@ -24,8 +26,19 @@ bool is_running(const api::Object& pod) {
   return !pod.deleting() && !api::node_of(pod).empty() && api::has_a_place(pod);
 }
 
-// The index has an entry for each label of a Pod, each owner, and so on.
+bool adds_labels_or_owners(const Request& request) {
+  const auto grows = [&request](std::string_view member) {
+    return api::skim_value(request.effect.text, {"metadata", member}).size() >
+           api::skim_value(request.stored->text(), {"metadata", member}).size();
+  };
+  return grows("labels") || grows("ownerReferences");
+}
+
+// The index has an entry for each label of a Pod, each owner, and so on. Bindings and changes of
+// phase add only a few.
 bool adds_relations(const Request& request) {
+  if (request.subresource != api::Subresource::kNone && !adds_labels_or_owners(request))
+    return false;
   const Result<api::ObjectRef> after =
       api::make_object(request.stored->kind(), request.effect.text, request.stored->version());
   return after && api::relations_of(**after).size() > api::relations_of(*request.stored).size();
@@ -35,7 +48,9 @@ bool adds_relations(const Request& request) {
 
 void MemoryShortage::set_problem(std::string problem) {
   problem_ = std::move(problem);
-  if (problem_.empty()) lost_pods_.clear();
+  if (!problem_.empty()) return;
+  lost_pods_.clear();
+  replacements_.clear();
 }
 
 void MemoryShortage::on_change(const api::Change& change) {
@@ -49,7 +64,10 @@ void MemoryShortage::on_change(const api::Change& change) {
       controller_uid(api::parse_part(pod, {"metadata", "ownerReferences"}, tree));
   const auto entry = lost_pods_.find(owner);
   if (!is_lost) {
-    if (entry != lost_pods_.end() && --entry->second == 0) lost_pods_.erase(entry);
+    if (entry == lost_pods_.end()) return;
+    if (--entry->second == 0) lost_pods_.erase(entry);
+    if (replacements_.size() == kReplacementsMax) replacements_.erase(replacements_.begin());
+    replacements_.emplace_back(pod.uid());
   } else if (!owner.empty() && (entry != lost_pods_.end() || lost_pods_.size() < kOwnersMax)) {
     ++lost_pods_[owner];
   }
@@ -62,6 +80,11 @@ bool MemoryShortage::is_exempt(const Request& request) const {
   if (&kind == &api::kEvent) return owners.size() == 0;          // Only its owners take memory.
   if (&kind == &api::kResourceQuota) return owners.size() == 0;  // It can stop the cause.
   if (&kind == &api::kPod) return lost_pods_.contains(controller_uid(owners));
+  if (&kind == &api::kPersistentVolumeClaim || &kind == &api::kResourceClaimKind)
+    return std::ranges::count(replacements_, controller_uid(owners)) > 0;
+  if (&kind == &api::kPersistentVolume)
+    return static_cast<bool>(request.object["spec"]["claimRef"]);
+  if (&kind == &api::kVolumeAttachment) return request.http.path.empty();  // by the controller
   if (&kind == &api::kSecret)
     return request.ns == "kube-system" && owners.size() == 0 &&
            request.object["type"].string() == "bootstrap.kubernetes.io/token";
@@ -81,7 +104,7 @@ Result<> MemoryShortage::admit_update(const Request& request) const {
       request.http.path.empty() || !request.user.node().empty())
     return {};
   if (request.effect.text.size() > request.stored->text().size() + kSmallGrowthBytes ||
-      (request.subresource == api::Subresource::kNone && adds_relations(request)))
+      adds_relations(request))
     return forbidden(request, problem_);
   return {};
 }

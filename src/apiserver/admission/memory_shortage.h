@@ -4,6 +4,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "apiserver/request.h"
 #include "store/store.h"
@@ -30,6 +31,7 @@ class MemoryShortage final : api::Feed {
   // Pods that have left a node during the shortage and were not replaced, by their controller's
   // UID.
   std::map<std::string, size_t, std::less<>> lost_pods_;
+  std::vector<std::string> replacements_;  // the UIDs of the newest, which may need claims
 };
 
 }  // namespace coracle::apiserver

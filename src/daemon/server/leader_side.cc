@@ -220,7 +220,7 @@ void LeaderSide::on_turn_end() {
       [this](const store::Member& member) { return !record_of(member).forwarded.empty(); });
   if ((company || is_forwarded) && !std::exchange(keeps_endpoints_, true)) recall_ready_servers();
   if (keeps_endpoints_) publish_servers();
-  if (company && (options_.is_agentless || options_.is_paused)) hand_over_to_full_server();
+  if (company && (options_.is_agentless || options_.is_paused)) hand_over_if_unsuited();
   if (company && !poll_->armed()) poll_->arm(clock_.now() + readiness_.poll_interval());
 }
 
@@ -232,8 +232,9 @@ const LeaderSide::ServerRecord& LeaderSide::record_of(const store::Member& membe
   return known->second;
 }
 
+// A leader should run its controllers, and preferably have an agent.
 // Only to a voter that has synced an entry of this term: one whose disk hangs has not.
-void LeaderSide::hand_over_to_full_server() {
+void LeaderSide::hand_over_if_unsuited() {
   if (clock_.now() < transfer_not_before_) return;
   store::Membership& membership = store_.membership();
   const store::Standing standing = membership.standing();
@@ -241,11 +242,10 @@ void LeaderSide::hand_over_to_full_server() {
     const auto lag = std::ranges::find(standing.members, member.id, &store::Standing::Lag::id);
     if (member.id == standing.self || member.role != store::MemberRole::kVoter ||
         lag == standing.members.end() || !lag->active || lag->match < first_commit_ ||
-        !readiness_.is_ready(member.id) || !record_of(member).has_agent ||
-        is_paused(store_, member.name))
+        !readiness_.is_ready(member.id) ||
+        (options_.is_agentless && !record_of(member).has_agent) || is_paused(store_, member.name))
       continue;
-    LOG(kInfo, "daemon: transferring leadership to a server with an agent and controllers",
-        kv("to", member.name));
+    LOG(kInfo, "daemon: transferring leadership to a better suited server", kv("to", member.name));
     transfer_not_before_ = clock_.now() + kTransferInterval;
     return membership.transfer(member.id, *this);
   }

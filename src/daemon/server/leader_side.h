@@ -79,7 +79,7 @@ class LeaderSide final : store::StandingListener,
   void recall_ready_servers();
   void publish_servers();
   const ServerRecord& record_of(const store::Member& member);
-  void hand_over_to_full_server();
+  void hand_over_if_unsuited();
   void on_membership(Result<>) override {}
   bool holds_lease(std::string_view name) const;
   void publish_leases();

@@ -18,6 +18,7 @@ refuses "in the namespace runaway" k create configmap refused
 refuses "is short of memory" k annotate namespace runaway "large=$(printf '%05000d' 0)"
 k annotate namespace runaway small=yes
 refuses "is short of memory" k label pods -l app=web indexed=yes
+refuses "is short of memory" k patch "$(k get pods -l app=web -o name)" --subresource status -p '{"metadata": {"labels": {"a": "b"}}}'
 refuses "is short of memory" k create -f - <<< '{apiVersion: v1, kind: Event, involvedObject: {namespace: default},
   metadata: {name: owned, ownerReferences: [{apiVersion: v1, kind: Node, name: h6, uid: u}]}}'
 # A running application heals, but does not grow. Devices can join.
