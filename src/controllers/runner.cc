@@ -557,6 +557,9 @@ void Runner::note_failure(Run& run, size_t call, const Error& error) {
 
 void Runner::finish(Run run) {
   if (run.failed) {
+    const bool has_lost_a_race = !run.refusal && run.may_succeed_soon;
+    if (has_lost_a_race && !failures_.has_room_for(run.task, queue_bytes_max_ / 4))
+      return delay(run.task, seconds(1));
     retry(run.task, std::move(run.refusal), run.may_succeed_soon || run.woken);
     return;
   }
@@ -570,7 +573,6 @@ void Runner::finish(Run run) {
 void Runner::retry(const Task& task, std::optional<Refusal> refusal, bool may_succeed_soon) {
   queue_retries.add({task.controller->name});
   if (!failures_.has_room_for(task, queue_bytes_max_ / 4)) {
-    if (!refusal && may_succeed_soon) return delay(task, seconds(1));  // It has only lost a race.
     // So many have failed that one later pass retries them, or they would keep the server busy.
     Load& load = loads_[task.controller];
     if (!load.retry_pass_at) load.untracked = {clock_.now(), 0};
