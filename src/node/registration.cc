@@ -105,7 +105,7 @@ void Registration::on_turn_end() {
   sync_node();
   if (beat) renew_lease();
   Mono next = lease_pending_ ? tick_due_ : std::min(lease_due_, tick_due_);
-  if (node_backoff_.is_active()) next = std::min(next, node_not_before_);
+  if (node_not_before_ > clock_.now()) next = std::min(next, node_not_before_);
   timer_->arm(std::max(next, clock_.now() + milliseconds(1)));
 }
 

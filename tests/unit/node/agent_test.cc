@@ -34,6 +34,20 @@ TEST_F(AgentTest, RegistersItsNodeAndRenewsItsLease) {
   EXPECT_GT(cluster_.state().get(api::kNode, "", "gw-1")->version(), version) << "heartbeat";
 }
 
+TEST_F(AgentTest, IsIdleAfterAFailedWriteOfItsNodeThatNeedsNoRepetition) {
+  start();
+  run(seconds(2));
+  stop_agent();
+  cluster_.is_unavailable = true;
+  start();
+  run(seconds(1));
+  cluster_.is_unavailable = false;
+  run(seconds(10));
+  const size_t before = cluster_.objects_read;
+  run(seconds(5));
+  EXPECT_LT(cluster_.objects_read - before, 50U);
+}
+
 TEST_F(AgentTest, RunsAPodAndDeletesItGracefully) {
   run_web();
   EXPECT_EQ(status()["podIP"].string(), "10.42.3.2");
