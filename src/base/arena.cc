@@ -8,11 +8,13 @@ namespace coracle {
 
 namespace {
 constexpr size_t kFirstBlock = 2048;
+constexpr size_t kBlockMin = 1024;
 constexpr size_t kBlockMax = 64 * 1024;
 }  // namespace
 
+// Blocks grow slowly, because budgets count bytes_used() and not the blocks.
 void* Arena::add_block(size_t least) {
-  const size_t grown = std::min(kBlockMax, kFirstBlock << std::min<size_t>(blocks_.size(), 5));
+  const size_t grown = blocks_.empty() ? kFirstBlock : std::clamp(used_ / 2, kBlockMin, kBlockMax);
   const size_t size = std::max(least, grown);
   char* const block = blocks_.emplace_back(new char[size]).get();
   next_ = block + least;

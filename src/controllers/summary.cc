@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "controllers/summary.h"
 
+#include <algorithm>
+
 #include "api/apply/unmanaged.h"
 #include "api/skim.h"
 #include "base/assert.h"
@@ -104,10 +106,13 @@ Parsed read_whole(const api::State& state, const Parsed& summary) {
   return object ? parse(object) : Parsed();
 }
 
+// A tree's blocks are on average a quarter larger than its nodes.
 void PlanMemory::hold(Parsed object, std::vector<Parsed>& list) {
   constexpr size_t kOverheadBytes = 512;
+  constexpr size_t kTreeBytesMin = 2048;  // its first block
   if (is_exceeded()) return;
-  used_ += object.tree->bytes() + object.ref->bytes() + kOverheadBytes;
+  used_ +=
+      std::max(object.tree->bytes() / 4 * 5, kTreeBytesMin) + object.ref->bytes() + kOverheadBytes;
   list.push_back(std::move(object));
 }
 

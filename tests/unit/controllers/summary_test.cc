@@ -2,6 +2,7 @@
 #include "controllers/summary.h"
 
 #include <gtest/gtest.h>
+#include <malloc.h>
 
 #include "base/bytes.h"
 
@@ -16,6 +17,24 @@ Parsed summary_of(const api::Kind& kind, std::string_view members) {
        std::string(200'000, 'a'), R"("}},)", members, R"(,"status":{"replicas":2}})"});
   return summarize(**api::make_object(kind, text, 7));
 }
+
+#if defined(__GLIBC__) && !defined(__SANITIZE_ADDRESS__)
+TEST(PlanMemory, CountsWhatTheHeapGivesToSummariesOfAnySize) {
+  constexpr size_t kPods = 200;
+  for (std::string ports = "{}"; ports.size() < 3000; ports += R"(,{"containerPort":80},{},{})") {
+    const std::string spec = join({R"("spec":{"containers":[{"ports":[)", ports, "]}]}"});
+    std::vector<Parsed> pods;
+    PlanMemory memory(SIZE_MAX);
+    const size_t before = mallinfo2().uordblks;
+    const api::ObjectRef pod = *api::make_object(
+        api::kPod, join({R"({"kind":"Pod","apiVersion":"v1","metadata":{"name":"a"},)", spec, "}"}),
+        1);
+    while (pods.size() < kPods)
+      memory.hold(summarize(*pod), pods);
+    ASSERT_LT(mallinfo2().uordblks - before, memory.used() / 10 * 13) << ports.size();
+  }
+}
+#endif
 
 TEST(Summary, IsSmallWhateverTheTemplateAndAnnotations) {
   const std::string spec =
