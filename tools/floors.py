@@ -20,7 +20,7 @@ MAY_INCLUDE = {module: set(allowed.split()) for module, allowed in {
     "pki": "base port",
     "http": "base port budget pki",
     "cel": "base json",
-    "api": "base port json pki cel",
+    "api": "base port budget json pki cel",
     "store": "base port raft pki api",
     "grpc": "base port budget http api/protobuf/wire.h",
     "client": "base port budget json http api",

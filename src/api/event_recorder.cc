@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "budget/rate_limit.h"
 #include "json/utf8.h"
 #include "json/writer.h"
 
@@ -85,7 +86,7 @@ class EventRecorder::State {
               std::string_view message,
               std::string_view field_path) {
     message = json::utf8_prefix(message, kMessageMax);
-    if (!allows(join({about.uid(), type}))) return;  // Normal events do not displace warnings.
+    if (!allows(about, type)) return;
     const size_t identity = mark_of(join({about.uid(), "\n", about.ns(), "\n", about.name(), "\n",
                                           type, "\n", reason, "\n", field_path, "\n", message}));
     Remembered* event = find(identity);
@@ -136,18 +137,34 @@ class EventRecorder::State {
   Caller& caller;
 
  private:
-  bool allows(std::string_view uid) {
+  bool allows(const Object& about, std::string_view type) {
     const Mono now = clock.now();
-    std::erase_if(debts_, [&](const Debt& each) { return each.until <= now; });
-    const size_t object = mark_of(uid);
-    auto debt = std::ranges::find(debts_, object, &Debt::object);
-    if (debt == debts_.end()) {
-      if (debts_.size() >= kObjectsMax)
-        forget(debts_, *std::ranges::min_element(debts_, {}, &Debt::until));
-      debt = debts_.insert(debts_.end(), {object, now});
+    if (now >= next_cleanup_) {
+      std::erase_if(debts_, [&](const Debt& each) { return each.until <= now; });
+      next_cleanup_ = now + seconds(1);
+    }
+    const size_t object = mark_of(join({about.uid(), type}));  // Normal events displace no warning.
+    const auto position = [&] {
+      return std::ranges::lower_bound(debts_, object, {}, &Debt::object);
+    };
+    auto debt = position();
+    if (debt == debts_.end() || debt->object != object) {
+      if (debts_.size() >= kObjectsMax && !make_room(join({about.ns(), "/", type}), now))
+        return false;
+      debt = debts_.insert(position(), {object, now});
     }
     if (debt->until - now > kRefill * (kBurst - 1)) return false;
-    debt->until = debt->until + kRefill;
+    debt->until = std::max(debt->until, now) + kRefill;
+    return true;
+  }
+
+  // A forgotten object escapes its own limit. Without these rates, very many objects that fail
+  // again and again would fill the store with Events.
+  bool make_room(std::string_view group, Mono now) {
+    if (!further_in_group_.allows(group, now) || !further_in_all_.allows({}, now)) return false;
+    further_in_group_.spend(group, now);
+    further_in_all_.spend({}, now);
+    debts_.erase(std::ranges::min_element(debts_, {}, &Debt::until));
     return true;
   }
 
@@ -248,7 +265,10 @@ class EventRecorder::State {
   }
 
   std::vector<Remembered> remembered_;
-  std::vector<Debt> debts_;
+  std::vector<Debt> debts_;  // sorted by object
+  Mono next_cleanup_;
+  budget::RateLimit further_in_group_{{.burst = 100, .refill_time = seconds(20)}};
+  budget::RateLimit further_in_all_{{.burst = 500, .refill_time = seconds(25)}};
   uint64_t turn_ = 0;
   uint64_t tokens_ = 0;
   uint64_t stamp_ = 0;  // of the youngest name

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Records core/v1 Events as client-go tools/record does: equal events (same object, type, reason,
 // message) are counted up by a patch instead of created again; spam is bounded per object (25 at
-// once, then one every 5 minutes).
+// once, then one every 5 minutes). Beyond 4,096 objects, each namespace has a rate as well.
 #pragma once
 
 #include <memory>

@@ -214,6 +214,25 @@ TEST(EventRecorder, CountsAndLimitsThoseOfManyObjects) {
   EXPECT_EQ(calls[CallVerb::kMergePatch], 24 * 1000);
 }
 
+TEST(EventRecorder, LimitsAFloodOfObjectsAndSparesOtherNamespaces) {
+  Scene scene;
+  const auto warn = [&scene](const Object& pod) {
+    scene.recorder.warning(pod, "FailedScheduling", "0/1 nodes are available");
+    const bool is_sent = !scene.client.notes.empty();
+    if (is_sent) scene.client.answer();
+    return is_sent;
+  };
+  int sent = 0;
+  for (int i = 0; i < 6000; i++) {
+    const std::string text =
+        R"({"kind":"Pod","apiVersion":"v1","metadata":{"name":"p","namespace":"flood","uid":"u)" +
+        std::to_string(i) + "\"}}";
+    sent += warn(**make_object(kPod, text, 1)) ? 1 : 0;
+  }
+  EXPECT_EQ(sent, 4096 + 100);
+  EXPECT_TRUE(warn(*scene.pod));
+}
+
 TEST(EventRecorder, CutsLongMessagesBetweenCharacters) {
   Scene scene;
   std::string message(1023, 'a');
