@@ -10,6 +10,7 @@ namespace {
 
 constexpr size_t kSessionBytes = 3 * 1024 * 1024;
 constexpr size_t kBytesPerClaim = 1024 * 1024;
+constexpr size_t kSendingExportBytes = 2 * 1024 * 1024;  // It lists no directories any more.
 constexpr Duration kPodPoll = milliseconds(200);
 constexpr Duration kStallMax = seconds(60);
 constexpr Duration kThawTime = seconds(1);
@@ -215,6 +216,7 @@ void CaptureSession::on_alarm(port::Timer&) {
     case Phase::kPostHooks:
       pause_.reset();
       if (!outcome_) return end_step(outcome_.error());
+      if (purpose_ == Purpose::kExport) memory_.force(kSendingExportBytes);
       if (purpose_ == Purpose::kExport || is_cancelled_) return end_step(std::string());
       return run(
           [frozen_for = frozen_for_](Capture& capture, JobClock& clock) -> Result<std::string> {

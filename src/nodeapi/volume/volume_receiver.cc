@@ -13,6 +13,8 @@ namespace {
 using api::TransferPhase;
 
 constexpr Duration kUploadBeginsWithin = seconds(60);
+constexpr std::string_view kWaitingForMemory =
+    "waiting for the memory that other transfers and backups of this node use";
 constexpr size_t kLastPassesMax = 3;  // Each one stops the Pods.
 
 // The cause is at the end of a message. File names need not be UTF-8, which an annotation must be.
@@ -89,14 +91,17 @@ Result<> VolumeReceiver::start_step(const VolumeView& view) {
     obstacle_ = kWaitingForPods;
     return {};
   }
-  if (obstacle_ == kWaitingForPods) obstacle_.clear();
+  if (obstacle_ == kWaitingForPods || obstacle_ == kWaitingForMemory) obstacle_.clear();
   auto step = std::make_unique<ReceiveStep>();
   describe_volume(view, *step);
   if (transfer_.can_be_cancelled()) {
     if (view.is_movable ? path_ != host_.storage_path(volume_) : !view.is_served_here)
       return fail(Code::kBadRequest,
                   join({"the claim is not in the data directory of node ", host_.name()}));
-    if (!memory_.try_resize(kWalkBytes)) return fail(Code::kUnavailable, memory_.refusal().message);
+    if (!memory_.try_resize(kWalkBytes)) {
+      obstacle_ = kWaitingForMemory;
+      return {};
+    }
     if (!std::exchange(has_live_copy_, false) && is_move && !is_copying)
       return fail(Code::kUnavailable, "the last pass was interrupted");
     if (is_move) TRY(find_source(*step));
