@@ -10,6 +10,7 @@
 #include "api/pod/claims.h"
 #include "api/pod/pod_phase.h"
 #include "api/quantity.h"
+#include "api/secret_types.h"
 #include "api/selector.h"
 #include "api/skim.h"
 #include "base/search.h"
@@ -331,7 +332,7 @@ std::vector<Related> relations_of(const Object& object) {
     add_attachment(object, groups);
   else if (kind == &kResourceQuota)
     groups.push_back(related(Relation::kAnyQuota));
-  else if (kind == &kSecret && contains(object.text(), "kubernetes.io/service-account-token"))
+  else if (kind == &kSecret && contains(object.text(), kAccountTokenType))
     groups.push_back(related(Relation::kAccountToken, {object.ns()}));
   else if (kind == &kClusterRole && contains(object.after_metadata(), "\"aggregationRule\""))
     groups.push_back(related(Relation::kAggregatingRole));

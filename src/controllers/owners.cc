@@ -81,13 +81,6 @@ json::Node at_path(json::Node object, std::string_view path) {
   return object;
 }
 
-json::Node controller_of(json::Node object) {
-  for (const json::Node reference : object["metadata"]["ownerReferences"]) {
-    if (reference["controller"].boolean()) return reference;
-  }
-  return {};
-}
-
 bool is_controlled_by(json::Node object, std::string_view uid) {
   return !uid.empty() && controller_of(object)["uid"].string() == uid;
 }

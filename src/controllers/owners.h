@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "api/client.h"
+#include "api/ownership.h"
 #include "api/relations.h"
 #include "api/selector.h"
 #include "base/search.h"
@@ -30,8 +31,7 @@ Parsed parse(const api::ObjectRef& object);
 const api::Kind* kind_of(json::Node reference);
 json::Node at_path(json::Node object, std::string_view path);  // "spec.replicas"
 
-json::Node controller_of(
-    json::Node object);  // the ownerReference with controller: true; null Node if none
+using api::controller_of;
 bool is_controlled_by(json::Node object, std::string_view uid);
 // The same without parsing: stored text is compact.
 bool has_controller(const api::Object& object);

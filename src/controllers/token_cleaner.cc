@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "api/secret_types.h"
 #include "base/bytes.h"
 #include "base/search.h"
 #include "controllers/census.h"
@@ -16,8 +17,6 @@ namespace coracle::controllers {
 
 namespace {
 
-constexpr std::string_view kBootstrap = "bootstrap.kubernetes.io/token";
-constexpr std::string_view kAccountToken = "kubernetes.io/service-account-token";
 constexpr std::string_view kAccountName = "kubernetes.io/service-account.name";
 constexpr std::string_view kAccountUid = "kubernetes.io/service-account.uid";
 // Clocks are set: what is due in years is looked at again before.
@@ -77,11 +76,12 @@ Result<api::Plan> plan_tokens(const Now& now, const api::Key& key) {
   if (!object || object->deleting()) return plan;
   const Parsed secret = parse(object);
   const std::string_view type = secret.node["type"].string();
-  bool gone = type == kAccountToken && is_orphan(now, secret);
-  if (type == kBootstrap && key.ns == "kube-system") gone = plan_expiry(now, secret, plan);
+  bool gone = type == api::kAccountTokenType && is_orphan(now, secret);
+  if (type == api::kBootstrapTokenType && key.ns == "kube-system")
+    gone = plan_expiry(now, secret, plan);
   // The API server fills in the token whenever such a Secret is written. It could not if the
   // account was made at the same moment.
-  if (type == kAccountToken && !gone && !secret.node["data"]["token"] &&
+  if (type == api::kAccountTokenType && !gone && !secret.node["data"]["token"] &&
       !secret.node["immutable"].boolean())
     plan.calls.push_back(update_call(secret));
   if (!gone) return plan;
@@ -92,7 +92,8 @@ Result<api::Plan> plan_tokens(const Now& now, const api::Key& key) {
 
 void wake_token(const News& change, const api::State& state, Keys& keys) {
   const std::string_view text = change.after->text();
-  if (contains(text, kBootstrap) || contains(text, kAccountToken)) wake_itself(change, state, keys);
+  if (contains(text, api::kBootstrapTokenType) || contains(text, api::kAccountTokenType))
+    wake_itself(change, state, keys);
 }
 
 void wake_tokens_of(const News& change, const api::State& state, Keys& keys) {

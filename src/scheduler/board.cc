@@ -7,6 +7,7 @@
 
 #include "api/device/claims.h"
 #include "api/network/attachments.h"
+#include "api/ownership.h"
 #include "api/pod/claims.h"
 #include "api/pod/list_limits.h"
 #include "api/skim.h"
@@ -28,13 +29,6 @@ constexpr size_t kPoolKeyBytesMax = 3 * kNamespaceKeyBytesMax;
 
 size_t pooled_bytes(std::string_view key) {
   return key.size() - std::min(key.size(), kOrdinaryKeyBytes);
-}
-
-json::Node controller_of(json::Node pod) {
-  for (const json::Node reference : pod["metadata"]["ownerReferences"]) {
-    if (reference["controller"].boolean()) return reference;
-  }
-  return {};
 }
 
 // All of a pod that decides where it may run. Pods for which this is equal are of one shape.
@@ -191,7 +185,7 @@ const std::vector<BoardNode*>& Board::nodes() const {
 }
 
 Shape& Board::shape_of(json::Node pod, const Shape* former) {
-  const json::Node owner = controller_of(pod);
+  const json::Node owner = api::controller_of(pod);
   const std::string controller =
       owner ? join({owner["kind"].string(), "/", owner["name"].string()}) : std::string();
   std::string key = shape_key(pod, controller);

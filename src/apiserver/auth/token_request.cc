@@ -2,6 +2,7 @@
 #include "apiserver/auth/token_request.h"
 
 #include "api/schema/errors.h"
+#include "api/secret_types.h"
 #include "apiserver/admission/node_restriction.h"
 #include "apiserver/auth/tokens.h"
 #include "apiserver/format.h"
@@ -159,8 +160,8 @@ Result<Next> answer_token_request(Parts& parts, Exchange& exchange) {
 // here only the server has the key. One without an account is taken away by token_cleaner.cc.
 Result<> admit_account_secret(Parts& parts, Request& request) {
   const json::Node notes = request.object["metadata"]["annotations"];
-  const bool lacks = request.object["type"].string() == "kubernetes.io/service-account-token" &&
-                     !request.object["data"]["token"];
+  const bool lacks =
+      request.object["type"].string() == api::kAccountTokenType && !request.object["data"]["token"];
   if (!lacks || request.options.dry_run) return {};
   const std::string_view name = notes["kubernetes.io/service-account.name"].string();
   const api::ObjectRef account = parts.store.get(api::kServiceAccount, request.ns, name);

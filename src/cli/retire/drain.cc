@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What `kubectl drain --ignore-daemonsets --delete-emptydir-data` does.
+#include "api/ownership.h"
 #include "api/pod/pod_phase.h"
 #include "base/bytes.h"
 #include "cli/cli.h"
@@ -13,13 +14,6 @@ namespace {
 constexpr Duration kDrainPoll = milliseconds(500);
 constexpr Duration kMentionWaitAfter = seconds(10);
 
-std::string_view controller_kind(json::Node pod) {
-  for (const json::Node owner : pod["metadata"]["ownerReferences"]) {
-    if (owner["controller"].boolean()) return owner["kind"].string();
-  }
-  return {};
-}
-
 std::string pod_name(json::Node pod) {
   return join({pod["metadata"]["namespace"].string(), "/", object_name(pod)});
 }
@@ -32,8 +26,8 @@ Result<> for_each_movable_pod(const Retirement& retirement, Visit visit) {
                       {"/api/v1/pods", "fieldSelector=" + http::percent_encode(selector)});
        TRY(list.next());) {
     for (const json::Node pod : list.items()) {
-      if (!api::has_ended(pod) && controller_kind(pod) != "DaemonSet" &&
-          controller_kind(pod) != "Node")
+      if (!api::has_ended(pod) && api::controller_of(pod)["kind"].string() != "DaemonSet" &&
+          api::controller_of(pod)["kind"].string() != "Node")
         TRY(visit(pod));
     }
   }
@@ -63,7 +57,7 @@ Result<> check_pods(const Retirement& retirement) {
   if (retirement.config.force || !retirement.is_up) return {};
   std::string pods;
   TRY(for_each_movable_pod(retirement, [&](json::Node pod) -> Result<> {
-    if (controller_kind(pod).empty() && !pod["metadata"]["deletionTimestamp"])
+    if (api::controller_of(pod)["kind"].string().empty() && !pod["metadata"]["deletionTimestamp"])
       pods += "\n  " + pod_name(pod);
     return {};
   }));

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/ownership.h"
 #include "api/pod/claims.h"
 #include "api/pod/node_terms.h"
 #include "base/bytes.h"
@@ -15,13 +16,6 @@ namespace {
 
 constexpr Duration kBindingPoll = milliseconds(200);
 constexpr size_t kBindingPollsMax = 300;
-
-std::string_view controller_kind(json::Node object) {
-  for (const json::Node owner : object["metadata"]["ownerReferences"]) {
-    if (owner["controller"].boolean()) return owner["kind"].string();
-  }
-  return {};
-}
 
 }  // namespace
 
@@ -126,7 +120,8 @@ Result<> Claim::check_target(std::string_view node, bool is_forced) {
   if (!is_node_ready(target))
     return refused({"node ", node, target ? " is not ready" : " does not exist",
                     "; name another one with --to"});
-  if (controller_kind(claim_.root) == "Pod" || claim_.root["metadata"]["deletionTimestamp"])
+  if (api::controller_of(claim_.root)["kind"].string() == "Pod" ||
+      claim_.root["metadata"]["deletionTimestamp"])
     return refused({"the claim is ephemeral or being deleted, and would end with its Pod"});
   if (volume() && node != node_name() && !api::is_movable(volume()))
     return refused({"only volumes of the local-path provisioner can change their node"});
@@ -163,7 +158,7 @@ Result<> Claim::check_pod(json::Node pod, json::Node target) const {
   if (moves && (!api::node_suits(spec, target) ||
                 !api::tolerates_node(spec, target, "NoSchedule|NoExecute")))
     problem = " cannot run on that node, because of a cordon, a taint, a selector or an affinity";
-  if (controller_kind(pod).empty() && (moves || api::has_mounted_volumes(pod)))
+  if (api::controller_of(pod)["kind"].string().empty() && (moves || api::has_mounted_volumes(pod)))
     problem = " would be deleted, and no controller creates it again";
   if (!problem.empty())
     return refused({"Pod ", object_name(pod), problem, "; --force overrides this"});

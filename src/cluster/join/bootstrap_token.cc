@@ -3,6 +3,7 @@
 
 #include "api/credential_records.h"
 #include "api/kind.h"
+#include "api/secret_types.h"
 #include "base/bytes.h"
 
 namespace coracle::cluster {
@@ -26,7 +27,7 @@ std::string token_secret_body(const BootstrapToken& token) {
   root.set("apiVersion", "v1");
   root.object("metadata").set("name", std::string_view(token_secret_name(token.id)));
   root.object("metadata").set("namespace", kTokenNamespace);
-  root.set("type", kTokenType);
+  root.set("type", api::kBootstrapTokenType);
   const json::Node data = root.object("data");
   const auto put = [&](std::string_view key, std::string_view value) {
     data.set(key, std::string_view(base64(value)));
@@ -57,7 +58,7 @@ BootstrapToken read_token_secret(json::Node secret) {
   if (!uses.empty()) token.uses = parse_signed(uses).value_or(0);
   token.server_minutes = parse_signed(value_of(secret, kServerMinutesKey));
   const bool usable = value_of(secret, "usage-bootstrap-authentication") == "true" &&
-                      secret["type"].string() == kTokenType;
+                      secret["type"].string() == api::kBootstrapTokenType;
   if (usable) token.secret = value_of(secret, "token-secret");
   return token;
 }

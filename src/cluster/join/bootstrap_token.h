@@ -29,7 +29,6 @@ struct BootstrapToken {
 };
 
 inline constexpr std::string_view kTokenNamespace = "kube-system";
-inline constexpr std::string_view kTokenType = "bootstrap.kubernetes.io/token";
 inline constexpr std::string_view kServerMinutesKey = "coracle-server-minutes";
 std::string token_secret_name(std::string_view id);
 

@@ -2,6 +2,7 @@
 #include "cluster/join/token_secret_renewal.h"
 
 #include "api/kind.h"
+#include "api/secret_types.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "pki/token.h"
@@ -10,7 +11,6 @@ namespace coracle::cluster {
 
 namespace {
 
-constexpr std::string_view kType = "kubernetes.io/service-account-token";
 constexpr size_t kSliceBytes = 256 * 1024;
 constexpr Duration kBetweenSlices = milliseconds(5);
 constexpr Duration kRetryAfter = seconds(1);
@@ -34,11 +34,11 @@ void TokenSecretRenewal::on_alarm(port::Timer&) {
 }
 
 bool TokenSecretRenewal::has_old_token(const api::Object& secret) const {
-  if (secret.text().find(kType) == std::string_view::npos) return false;
+  if (secret.text().find(api::kAccountTokenType) == std::string_view::npos) return false;
   json::Tree tree;
   const json::Node root = secret.parse(tree);
   const std::string token = from_base64(root["data"]["token"].string()).value_or("");
-  return root["type"].string() == kType && !pki::verify_token(token, key_);
+  return root["type"].string() == api::kAccountTokenType && !pki::verify_token(token, key_);
 }
 
 // Admission fills in a token that is missing.

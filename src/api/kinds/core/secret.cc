@@ -4,6 +4,7 @@
 #include "api/kinds/checks.h"
 #include "api/kinds/core/data.h"
 #include "api/meta.h"
+#include "api/secret_types.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 
@@ -82,8 +83,7 @@ void check_type(json::Node object, Errors& errors) {
   for (const TypeRule& rule : kTypeRules) {
     if (rule.type == type) check_type_rule(rule, data, errors);
   }
-  if (type == "kubernetes.io/service-account-token" &&
-      object["metadata"]["annotations"][kAccount].string().empty())
+  if (type == kAccountTokenType && object["metadata"]["annotations"][kAccount].string().empty())
     errors.required(entry("metadata.annotations", kAccount));
   if (type != "kubernetes.io/tls") return;
   for (std::string_view key : {"tls.crt", "tls.key"}) {
