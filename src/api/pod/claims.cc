@@ -145,6 +145,7 @@ ObjectRef find_free_volume(const State& state, json::Node claim) {
   std::string best_size;
   constexpr size_t kComparedVolumesMax = 256;
   size_t fitting = 0;
+  bool is_decided = false;
   const auto compare = [&](const ObjectRef& object) {
     json::Tree tree;
     const json::Node volume = object->parse(tree);
@@ -154,13 +155,15 @@ ObjectRef find_free_volume(const State& state, json::Node claim) {
       best = object;
       best_size = size;
     }
-    return ++fitting < kComparedVolumesMax &&
-           compare_quantities(best_size, storage_of(claim["spec"]["resources"]["requests"])) > 0;
+    is_decided =
+        ++fitting == kComparedVolumesMax ||
+        compare_quantities(best_size, storage_of(claim["spec"]["resources"]["requests"])) == 0;
+    return !is_decided;
   };
   for (const Related group : free_volumes_for(state, claim)) {
-    // Only the groups of sizes are in order.
-    if (!best || claim["spec"]["selector"])
-      for_each_spread(state, group, claim["metadata"]["uid"].string(), compare);
+    for_each_spread(state, group, claim["metadata"]["uid"].string(), compare);
+    // The groups of sizes are in order, and those of a selector's values are not.
+    if (is_decided || (best && !claim["spec"]["selector"])) break;
   }
   return best;
 }
