@@ -79,12 +79,12 @@ struct Parts {
   streams::DetachedSessions& detached;
   ResidentObjects& resident;
   NodeRanges& node_ranges;
+  const MemoryShortage& shortage;
   api::PodStreams* streams = nullptr;  // of this node
   streams::Agents* agents = nullptr;   // of the others
   api::Usages* usages = nullptr;       // what nodes use
   port::Disk* disk = nullptr;          // that may have a database of time zones
   streams::CommandRunner* commands = nullptr;
-  const MemoryShortage* shortage = nullptr;
 };
 
 struct Reply {

@@ -292,10 +292,10 @@ ApiServer::State::State(port::Clock& clock,
       resident(store),
       shortage(store),
       node_ranges(store),
-      parts{clock,         drawn,      budget,    store,       nullptr, options,          tokens,
-            authenticator, authorizer, addresses, watches,     pages,   pipeline,         quotas,
-            policies,      outbound,   webhooks,  aggregation, meter,   custom_resources, detached,
-            resident,      node_ranges},
+      parts{clock,         drawn,       budget,    store,       nullptr, options,          tokens,
+            authenticator, authorizer,  addresses, watches,     pages,   pipeline,         quotas,
+            policies,      outbound,    webhooks,  aggregation, meter,   custom_resources, detached,
+            resident,      node_ranges, shortage},
       pipeline(parts) {
   store.subscribe(*this);
 }
@@ -457,7 +457,6 @@ void ApiServer::stop() {
 
 void ApiServer::refuse_creates(std::string why) {
   state_->shortage.set_problem(std::move(why));
-  state_->parts.shortage = &state_->shortage;
 }
 
 void ApiServer::start() {

@@ -223,7 +223,7 @@ Result<> admit_image_policy(Parts&, Request& request) {
 }
 
 Result<> refuse_while_memory_is_short(Parts& parts, Request& request) {
-  return parts.shortage != nullptr ? parts.shortage->admit_create(request) : Result<>();
+  return parts.shortage.admit_create(request);
 }
 
 constexpr AdmissionRule kWholeRules[] = {

@@ -4,8 +4,10 @@
 #include <algorithm>
 
 #include "api/device/kinds.h"
+#include "api/ownership.h"
 #include "api/pod/pod_phase.h"
 #include "api/relations.h"
+#include "api/secret_types.h"
 #include "apiserver/admission/admission.h"
 
 namespace coracle::apiserver {
@@ -15,11 +17,8 @@ constexpr size_t kOwnersMax = 1024;
 constexpr size_t kReplacementsMax = 256;
 constexpr size_t kSmallGrowthBytes = 4096;
 
-std::string controller_uid(json::Node owners) {
-  for (const json::Node owner : owners) {
-    if (owner["controller"].boolean()) return std::string(owner["uid"].string());
-  }
-  return {};
+std::string_view controller_uid(json::Node owners) {
+  return api::controller_among(owners)["uid"].string();
 }
 
 bool is_running(const api::Object& pod) {
@@ -54,23 +53,31 @@ void MemoryShortage::set_problem(std::string problem) {
 }
 
 void MemoryShortage::on_change(const api::Change& change) {
-  const api::Object& pod = *change.after;
-  if (problem_.empty() || &pod.kind() != &api::kPod || !pod.has_owners()) return;
-  const bool is_lost = change.before && is_running(*change.before) &&
-                       (change.type == api::ChangeType::kDeleted || !is_running(pod));
+  const api::Object& object = *change.after;
+  const bool is_pod = &object.kind() == &api::kPod;
+  if (problem_.empty() || !object.has_owners() ||
+      (!is_pod && &object.kind() != &api::kPersistentVolumeClaim))
+    return;
+  const bool is_lost = is_pod && change.before && is_running(*change.before) &&
+                       (change.type == api::ChangeType::kDeleted || !is_running(object));
   if (!is_lost && change.type != api::ChangeType::kAdded) return;
   json::Tree tree;
-  const std::string owner =
-      controller_uid(api::parse_part(pod, {"metadata", "ownerReferences"}, tree));
+  const std::string owner(
+      controller_uid(api::parse_part(object, {"metadata", "ownerReferences"}, tree)));
   const auto entry = lost_pods_.find(owner);
-  if (!is_lost) {
-    if (entry == lost_pods_.end()) return;
-    if (--entry->second == 0) lost_pods_.erase(entry);
-    if (replacements_.size() == kReplacementsMax) replacements_.erase(replacements_.begin());
-    replacements_.emplace_back(pod.uid());
-  } else if (!owner.empty() && (entry != lost_pods_.end() || lost_pods_.size() < kOwnersMax)) {
-    ++lost_pods_[owner];
+  if (is_lost) {
+    if (!owner.empty() && (entry != lost_pods_.end() || lost_pods_.size() < kOwnersMax))
+      ++lost_pods_[owner];
+    return;
   }
+  if (is_pod ? entry == lost_pods_.end() : !is_replacement(owner)) return;
+  if (is_pod && --entry->second == 0) lost_pods_.erase(entry);
+  if (replacements_.size() == kReplacementsMax) replacements_.erase(replacements_.begin());
+  replacements_.emplace_back(object.uid());
+}
+
+bool MemoryShortage::is_replacement(std::string_view uid) const {
+  return std::ranges::count(replacements_, uid) > 0;
 }
 
 // The shortage must be reported, running applications must heal, and devices must be able to join.
@@ -81,13 +88,13 @@ bool MemoryShortage::is_exempt(const Request& request) const {
   if (&kind == &api::kResourceQuota) return owners.size() == 0;  // It can stop the cause.
   if (&kind == &api::kPod) return lost_pods_.contains(controller_uid(owners));
   if (&kind == &api::kPersistentVolumeClaim || &kind == &api::kResourceClaimKind)
-    return std::ranges::count(replacements_, controller_uid(owners)) > 0;
+    return is_replacement(controller_uid(owners));
   if (&kind == &api::kPersistentVolume)
-    return static_cast<bool>(request.object["spec"]["claimRef"]);
+    return is_replacement(request.object["spec"]["claimRef"]["uid"].string());
   if (&kind == &api::kVolumeAttachment) return request.http.path.empty();  // by the controller
   if (&kind == &api::kSecret)
     return request.ns == "kube-system" && owners.size() == 0 &&
-           request.object["type"].string() == "bootstrap.kubernetes.io/token";
+           request.object["type"].string() == api::kBootstrapTokenType;
   return !kind.is_custom && std::ranges::count(api::all_kinds(), &kind) == 0;  // It is not stored.
 }
 

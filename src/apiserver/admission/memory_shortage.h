@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The first backstop of D26: the writes that are refused while a server is short of memory.
+// The writes that are refused while a server is short of memory.
 #pragma once
 
 #include <map>
@@ -24,6 +24,7 @@ class MemoryShortage final : api::Feed {
 
  private:
   void on_change(const api::Change& change) override;
+  bool is_replacement(std::string_view uid) const;
   bool is_exempt(const Request& request) const;
 
   store::Store& store_;
@@ -31,7 +32,8 @@ class MemoryShortage final : api::Feed {
   // Pods that have left a node during the shortage and were not replaced, by their controller's
   // UID.
   std::map<std::string, size_t, std::less<>> lost_pods_;
-  std::vector<std::string> replacements_;  // the UIDs of the newest, which may need claims
+  // The UIDs of the newest Pods that replace them, which may need claims, and of those claims.
+  std::vector<std::string> replacements_;
 };
 
 }  // namespace coracle::apiserver

@@ -152,7 +152,7 @@ Result<Next> plan_write(Parts& parts, Exchange& exchange) {
   TRY(check_object_limits(request));
   TRY(check_deletable(parts, request));
   TRY(admit_large_pod(parts, request));
-  if (parts.shortage != nullptr) TRY(parts.shortage->admit_update(request));
+  TRY(parts.shortage.admit_update(request));
   TRY(parts.resident.admit(parts, request));
   if (request.stored && is_same_content(parts, request)) {
     request.effect.what = Effect::What::kNothing;

@@ -10,6 +10,7 @@ namespace coracle::daemon {
 namespace {
 
 constexpr uint32_t kKillsMin = 2;
+constexpr uint64_t kManyObjects = 300;  // A new cluster has fewer.
 constexpr Duration kPausePerKill = minutes(5);
 constexpr Duration kPoll = seconds(5);
 constexpr Duration kProvenAfter = minutes(10);  // of running; earlier kills then do not count
@@ -42,14 +43,17 @@ ControllerPause::ControllerPause(ServerState& state, ControlPlane& control_plane
     return;
   }
   const Duration pause = kPausePerKill * std::min<int64_t>(kills - 1, 12);
-  const ObjectCounts counts = count_objects(*state.store);
+  const ObjectCounts counts = count_objects(*state.store, state.platform.budget().shares);
   objects_at_start_ = objects_before_ = counts.all;
   paused_until_ = now + pause;
+  const std::string advice =
+      counts.all < kManyObjects
+          ? "It has few objects, so look for other processes that take the device's memory"
+          : counts.advice + ", by name or label: owners and namespaces are not cleaned up now";
   const std::string problem =
       join({"This server was killed for memory ", std::to_string(kills),
-            " times, so it runs no scheduler and no controllers. ", counts.advice,
-            ". Only deletions by name or label work now. The controllers resume once a tenth of "
-            "all objects is gone, or after ",
+            " times, so it runs no scheduler and no controllers. ", advice,
+            ". The controllers resume once a tenth of all objects is gone, or after ",
             std::to_string(pause.seconds() / 60), " minutes"});
   LOG(kError, "daemon: the controllers are paused", kv("error", problem));
   condition_.set(problem);
@@ -63,7 +67,7 @@ void ControllerPause::on_alarm(port::Timer&) {
     return;
   }
   const Mono now = state_.platform.clock().now();
-  const uint64_t objects = count_objects(*state_.store).all;
+  const uint64_t objects = count_objects(*state_.store, state_.platform.budget().shares).all;
   const bool is_falling = objects < std::exchange(objects_before_, objects);
   if (!is_falling && (objects <= objects_at_start_ / 10 * 9 || now >= paused_until_))
     return resume();

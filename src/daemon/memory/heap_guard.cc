@@ -111,7 +111,7 @@ void HeapGuard::check() {
                    " is short of memory, so no objects can be created. It holds ",
                    std::to_string(held >> 20), " MiB, and its share \"",
                    budget_.shares.furthest_over_share().name, "\" is the furthest exceeded. ",
-                   count_objects(*state_.store).advice}));
+                   count_objects(*state_.store, budget_.shares).advice}));
     if (is_new) LOG(kError, "daemon: refusing new objects", kv("error", problem_));
   }
   if (!is_record_current_ && !update_.is_running()) {

@@ -12,8 +12,6 @@ namespace coracle::daemon {
 namespace {
 
 constexpr size_t kNamespacesMax = 4096;  // that are compared
-constexpr size_t kLargeIndexBytes = size_t{4} << 20;
-constexpr uint64_t kManyObjects = 300;  // A new cluster has fewer.
 
 uint64_t count_of(const store::Store& store, const api::Kind& kind, std::string_view ns) {
   const Result<uint64_t> count =
@@ -61,7 +59,7 @@ std::string fullest_namespace(const store::Store& store, const api::Kind& kind, 
 
 }  // namespace
 
-ObjectCounts count_objects(const store::Store& store) {
+ObjectCounts count_objects(const store::Store& store, const budget::Shares& shares) {
   ObjectCounts counts;
   const api::Kind* largest = &api::kPod;
   uint64_t most = 0;
@@ -71,12 +69,9 @@ ObjectCounts count_objects(const store::Store& store) {
     if (count > most) std::tie(largest, most) = std::tie(kind, count);
   }
   const store::Store::Figures figures = store.figures();
-  if (figures.index_bytes > kLargeIndexBytes) {
+  if (figures.index_bytes > shares.bytes_of(budget::Component::kIndex) / 2) {
     largest = figures.most_indexed;
     most = count_of(store, *largest, {});
-  } else if (counts.all < kManyObjects) {
-    counts.advice = "It has few objects, so look for other processes that take the device's memory";
-    return counts;
   }
   counts.advice =
       join({"The likely cause is ", std::to_string(most), " ", api::group_resource(*largest),

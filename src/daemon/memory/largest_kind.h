@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "budget/shares.h"
 #include "store/store.h"
 
 namespace coracle::daemon {
@@ -14,6 +15,7 @@ struct ObjectCounts {
   std::string advice;  // a sentence without its full stop
 };
 
-ObjectCounts count_objects(const store::Store& store);  // It reads all keys, but few objects.
+// It reads all keys, but few objects.
+ObjectCounts count_objects(const store::Store& store, const budget::Shares& shares);
 
 }  // namespace coracle::daemon

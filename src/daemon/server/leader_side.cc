@@ -242,8 +242,8 @@ void LeaderSide::hand_over_if_unsuited() {
     const auto lag = std::ranges::find(standing.members, member.id, &store::Standing::Lag::id);
     if (member.id == standing.self || member.role != store::MemberRole::kVoter ||
         lag == standing.members.end() || !lag->active || lag->match < first_commit_ ||
-        !readiness_.is_ready(member.id) ||
-        (options_.is_agentless && !record_of(member).has_agent) || is_paused(store_, member.name))
+        !readiness_.is_ready(member.id) || (!options_.is_paused && !record_of(member).has_agent) ||
+        is_paused(store_, member.name))
       continue;
     LOG(kInfo, "daemon: transferring leadership to a better suited server", kv("to", member.name));
     transfer_not_before_ = clock_.now() + kTransferInterval;

@@ -4,6 +4,7 @@
 
 #include "apiserver/admission/admission.h"
 #include "apiserver/admission/admission_policies.h"
+#include "apiserver/admission/memory_shortage.h"
 #include "apiserver/admission/quotas.h"
 #include "apiserver/admission/resident_objects.h"
 #include "apiserver/admission/webhooks.h"
@@ -126,10 +127,11 @@ class AdmissionFixture : public testing::Test {
   ResidentObjects resident{state};
   CustomResources custom_resources{state, pages, clock};
   NodeRanges node_ranges{state};
-  Parts parts{clock,    random,           budget,     state,     nullptr,    options,
-              tokens,   authenticator,    authorizer, addresses, watches,    pages,
-              pipeline, quotas,           policies,   outbound,  webhooks,   aggregation,
-              meter,    custom_resources, detached,   resident,  node_ranges};
+  MemoryShortage shortage{state};
+  Parts parts{clock,    random,           budget,     state,     nullptr,     options,
+              tokens,   authenticator,    authorizer, addresses, watches,     pages,
+              pipeline, quotas,           policies,   outbound,  webhooks,    aggregation,
+              meter,    custom_resources, detached,   resident,  node_ranges, shortage};
   Pipeline pipeline{parts};
 };
 
