@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Cases that grow the number of objects. Each creates a population in a new cluster, restarts the daemons, and deletes it."""
+import collections
 import json
 import re
 import time
@@ -8,7 +9,7 @@ import bulk
 import examples
 import objects
 import populations
-from cluster import PATIENCE_SECONDS, Broken
+from cluster import PATIENCE_SECONDS, Broken, read
 from fields import numbered
 from verdicts import FACTOR, GROWTH_MAX, Failed, message_of, named_limit
 
@@ -19,6 +20,7 @@ SETTLED_WORK_MAX = 4_000_000
 # A lone server holds no election. With others, a turn of its event loop that takes this much CPU time would cause one.
 TURN_SECONDS_MAX = 0.75
 SHORTAGE = "is short of memory"
+PROGRESS_METRICS = {"writes": "etcd_server_proposals_committed_total", "attempts to schedule": "scheduler_schedule_attempts_total"}
 MARKED = "?labelSelector=many%3Dyes"
 NAMESPACE = "/api/v1/namespaces/" + examples.NAMESPACE
 DEFINITION = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/customs.example.com"
@@ -31,7 +33,9 @@ class Trial:
         self.cluster, self.kinds, self.population = cluster, kinds, population
         self.owner_uid = ""
         self.refusal = None
+        self.was_short_of_memory = False
         self.costs = {}
+        self.peaks = collections.Counter()  # of each daemon's heap, in MiB
 
     def prepare(self, name, body):
         """The URL and the text of an object, with the placeholders that differ between objects."""
@@ -94,7 +98,8 @@ class Trial:
                   lambda: all(each and each.get("restartCount") and "running" in each["state"] for each in self.residents()))
 
     def first_of(self, url):
-        return (self.cluster.get(url + "&limit=1") or {}).get("items")
+        with self.cluster.not_counted():  # A selector may read all objects.
+            return (self.cluster.get(url + "&limit=1") or {}).get("items")
 
     def delete_collection(self, kind):
         if kind.kind == "Namespace":  # It has no such verb.
@@ -136,10 +141,7 @@ class Trial:
     def poll(self, what, condition):
         """It gives up only when the daemons have been settled for long, so no verdict depends on speed."""
         began = settled_since = time.monotonic()
-        while True:
-            with self.cluster.not_counted():
-                if condition():
-                    return
+        while not condition():
             if not self.is_settled(0.1 if time.monotonic() < began + 2 else 0.5):
                 settled_since = time.monotonic()
             if time.monotonic() > min(settled_since + PATIENCE_SECONDS, began + 20 * PATIENCE_SECONDS):
@@ -168,8 +170,9 @@ class Trial:
         return self.metric("etcd_server_proposals_committed_total") - before < 100 * seconds
 
     def metric(self, name):
+        """The sum of its series."""
         with self.cluster.not_counted():
-            return int(re.search(f"^{name} (\\d+)", self.cluster.request("GET", "/metrics").text, re.M)[1])
+            return sum(map(int, re.findall(f"^{name}(?:{{.*}})? (\\d+)", self.cluster.request("GET", "/metrics").text, re.M)))
 
     def phase(self, name, action):
         self.cluster.step = name
@@ -182,22 +185,31 @@ class Trial:
             raise Failed(f"the {name} caused an election")
         for daemon, cost in zip(self.cluster.daemons, self.cluster.costs()):
             self.costs[name, daemon.role] = cost
+            self.peaks[daemon.role] = max(self.peaks[daemon.role], daemon.take_peak() >> 20)
             seconds, busiest = daemon.take_longest_turn(self.cluster.symbols)
             if seconds > TURN_SECONDS_MAX:
                 raise Failed(f"in the {name}, the {daemon.role} took {seconds:.1f} s for one turn, as for an election ({busiest})")
         work = ", ".join(f"{role} {cost.work // 1_000_000}" for (phase, role), cost in self.costs.items() if phase == name)
-        print(f"  {name}: {time.monotonic() - began:.1f} s; millions of work: {work}", file=self.cluster.progress, flush=True)
+        counts = ", ".join(f"{self.metric(metric)} {what}" for what, metric in PROGRESS_METRICS.items())
+        print(f"  {name}: {time.monotonic() - began:.1f} s; millions of work: {work}; so far {counts}",
+              file=self.cluster.progress, flush=True)
         return result
 
-    def work(self, phase, role):
-        is_joined = phase != "deletion" and self.population.has_overlapping_phases()
-        return sum(self.costs[each, role].work for each in (("creation", "restart") if is_joined else (phase,)))
+    def comparable_phases(self):
+        """What controllers could not create while memory was short, they create after the restart."""
+        if self.was_short_of_memory or self.population.has_overlapping_phases():
+            return [("creation", "restart"), ("deletion",)]
+        return [("creation",), ("restart",), ("deletion",)]
+
+    def work(self, phases, role):
+        return sum(self.costs[phase, role].work for phase in phases)
 
     def run(self, count):
         self.cluster.start()
         objects.create_fixtures(self.cluster)
         self.create_fixtures()
         created = self.phase("creation", lambda: self.create(count))
+        self.was_short_of_memory = "refusing new objects" in read(self.cluster.daemons[0].directory + "/log")
         self.phase("restart", self.restart)
         self.phase("deletion", self.delete)
         return created
@@ -207,24 +219,25 @@ def compare(cluster, large, count):
     """Runs the population of `large` with a tenth of `count`. Returns the largest growth, and a description of it."""
     small = Trial(cluster, large.kinds, large.population)
     small.run(-(-count // FACTOR))
-    growth, (phase, role) = max((large.work(*key) / max(small.work(*key), WORK_MIN), key) for key in large.costs)
-    cost = large.costs[phase, role]
-    return growth, f"the {role}'s work in the {phase} grows {growth:.0f} times, to {cost.work:,} at {count} objects ({cost.busiest()})"
+    growth, phases, role = max((large.work(phases, daemon.role) / max(small.work(phases, daemon.role), WORK_MIN), phases, daemon.role)
+                               for phases in large.comparable_phases() for daemon in cluster.daemons)
+    busiest = large.costs[phases[-1], role].busiest()
+    return growth, (f"the {role}'s work in the {' and '.join(phases)} grows {growth:.0f} times, "
+                    f"to {large.work(phases, role):,} at {count} objects ({busiest})")
 
 
 def check(cluster, kinds, population, count):
     large = Trial(cluster, kinds, population)
     created = large.run(count)
-    result = {"size": created, "peaks": {daemon.role: daemon.take_peak() >> 20 for daemon in cluster.daemons}}
+    result = {"size": created, "peaks": large.peaks}
     growth, description = compare(cluster, large, created)
     if large.refusal:
         result["refused"] = message_of(large.refusal)[:300]
     if growth > GROWTH_MAX:
-        # Races decide how often controllers repeat their work, whereas quadratic work shows every time. At a limit they are
-        # refused too, so the second measurement keeps away from it.
+        # Races decide how often controllers repeat their work, whereas quadratic work shows every time.
         second = Trial(cluster, kinds, population)
         result["first measurement"] = description
-        growth, description = compare(cluster, second, second.run(created // 2 if large.refusal else count))
+        growth, description = compare(cluster, second, second.run(count))
     if growth > GROWTH_MAX:
         raise Failed(description)
     return result | {"growth": round(growth, 1)}

@@ -92,9 +92,16 @@ class Daemon:
         struct.pack_into("Q", self.counters, TURN_OFFSET, 0)
         return nanoseconds / 1e9, symbols.busiest([stack])
 
-    def is_running(self):
+    def running_tasks(self):
         tasks = read(self.cgroup + "/tasks") or read(self.cgroup + "/cgroup.threads")
-        return any(state_of(task) in ("R", "D") for task in tasks.split())
+        return [task for task in tasks.split() if state_of(task) in ("R", "D")]
+
+    def is_running(self):
+        return bool(self.running_tasks())
+
+    def activity(self):
+        tasks = (f"{read(f'/proc/{task}/comm').strip()} {state_of(task)} {read(f'/proc/{task}/wchan')}" for task in self.running_tasks())
+        return f"the {self.role} has done {self.work():,} of work, and runs: {', '.join(tasks) or 'nothing'}"
 
     def check_alive(self, symbols):
         if state_of(self.pid) in ("", "Z", "X"):
@@ -194,7 +201,8 @@ class Cluster:
             calm = calm + 1 if now == before and not any(daemon.is_running() for daemon in self.daemons) else 0
             before = now
             if time.monotonic() > end:
-                raise Broken("the daemons do not become idle: " + "; ".join(cost.busiest() for cost in self.costs()))
+                raise Broken("the daemons do not become idle: " + "; ".join(
+                    [daemon.activity() for daemon in self.daemons] + [cost.busiest() for cost in self.costs()]))
         self.check_alive()
 
     def end_step(self):
