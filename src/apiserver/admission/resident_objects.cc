@@ -147,7 +147,10 @@ Result<> ResidentObjects::admit(const Parts& parts, const Request& request) {
   if (group == nullptr) return {};
   const size_t before = request.stored ? group->size_of(request.stored->text()) : 0;
   const size_t after = group->size_of(request.effect.text);
-  if (after <= before) return {};
+  // A deletion may wait for a controller to change a phase, even when the reserve is used up.
+  constexpr size_t kStatusChangeBytes = 128;
+  const bool is_controller_update = request.stored && request.http.path.empty();
+  if (after <= before + (is_controller_update ? kStatusChangeBytes : 0)) return {};
   if (totals_.empty()) store_.subscribe(*this);
   const auto [entry, is_new] = totals_.try_emplace(group);
   if (is_new) entry->second = count(*group, parts.budget.memory);

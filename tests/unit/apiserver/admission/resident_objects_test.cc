@@ -127,6 +127,30 @@ TEST_F(ResidentObjectsTest, AnObjectThatIsBeingDeletedGrowsOnlyIntoAReserve) {
   EXPECT_EQ(bench_.merge(policies + "/c", R"({"metadata":{"finalizers":null}})")->status, 200);
 }
 
+TEST_F(ResidentObjectsTest, AControllerChangesALittleEvenBeyondTheReserve) {
+  struct Outcome final : api::Caller {
+    void on_answer(uint64_t, Result<api::ObjectRef> answer) override { is_accepted = bool{answer}; }
+    bool is_accepted = false;
+  } outcome;
+  bench_.budget.request_bytes_max = budget::request_bytes_max(128 << 20);
+  ASSERT_EQ(fill(path("default", "roles")), 25);
+  LocalClient controller(*bench_.server, {"system:kube-controller-manager", {"system:masters"}});
+  const auto adds = [&](size_t bytes) {
+    api::Call call;
+    call.verb = api::CallVerb::kMergePatch;
+    call.key = {&api::kRole, "default", "o0"};
+    call.body =
+        join({R"({"metadata":{"annotations":{"a":")", std::string(250'000 + bytes, 'a'), "\"}}}"});
+    controller.submit(std::move(call), outcome, 0);
+    bench_.settle();
+    return outcome.is_accepted;
+  };
+  ASSERT_TRUE(adds(1));  // It becomes a manager of the field.
+  bench_.budget.request_bytes_max = budget::request_bytes_max(64 << 20);
+  EXPECT_FALSE(adds(1000));
+  EXPECT_TRUE(adds(3));
+}
+
 TEST_F(ResidentObjectsTest, AServerWithMoreMemoryTakesMoreRoles) {
   bench_.budget.request_bytes_max = budget::request_bytes_max(64 << 20);
   EXPECT_EQ(fill(path("default", "roles")), 12);
