@@ -3,6 +3,8 @@
 // is built with (kubernetes pkg/controlplane/controller/crdregistration).
 #include "controllers/api_registration.h"
 
+#include <utility>
+
 #include "api/crd/custom_kinds.h"
 #include "base/bytes.h"
 #include "base/search.h"
@@ -12,10 +14,14 @@ namespace coracle::controllers {
 
 void register_group(const Now& now, std::string_view group, api::Plan& plan) {
   std::string served = "\n";  // names of APIServices
+  std::string_view last_version;
   for (const api::CustomKind* kind : api::custom_kinds()) {
-    const std::string name = join({kind->version, ".", group, "\n"});
-    if (!kind->served || kind->group != group || served.find("\n" + name) != std::string::npos)
+    // Most kinds of a group have the same version.
+    if (!kind->served || kind->group != group ||
+        std::exchange(last_version, kind->version) == kind->version)
       continue;
+    const std::string name = join({kind->version, ".", group, "\n"});
+    if (contains(served, "\n" + name)) continue;
     served += name;
     api::Call call;
     call.key = {&api::kAPIService, {}, name.substr(0, name.size() - 1)};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/crd/custom_kinds.h"
 
+#include <map>
 #include <memory>
 
 #include "api/meta.h"
@@ -24,6 +25,8 @@ std::string definition_of(const CustomKind& kind) {
 struct Registry {
   std::vector<std::unique_ptr<CustomKind>> owned;
   std::vector<CustomKind*> all;
+  // By group and plural. The keys refer to the texts of the first version.
+  std::map<std::pair<std::string_view, std::string_view>, std::vector<CustomKind*>> versions;
 };
 
 Registry& registry() {
@@ -50,9 +53,8 @@ const CustomKind* custom(const Kind& kind) {
 CustomKind* find_custom_kind(std::string_view group,
                              std::string_view plural,
                              std::string_view version) {
-  for (CustomKind* kind : registry().all) {
-    const bool fits = version.empty() || kind->version == version;
-    if (fits && kind->plural == plural && kind->group == group) return kind;
+  for (CustomKind* kind : custom_versions(group, plural)) {
+    if (version.empty() || kind->version == version) return kind;
   }
   return nullptr;
 }
@@ -62,8 +64,7 @@ CustomKind* intern_custom_kind(std::string_view group,
                                std::string_view version,
                                std::string_view name,
                                bool namespaced) {
-  for (CustomKind* kind : registry().all) {
-    if (kind->plural != plural || kind->group != group) continue;
+  for (CustomKind* kind : custom_versions(group, plural)) {
     if (version.empty()) return kind;
     // What only a key told of takes on its first whole name.
     if (kind->version_text.empty()) {
@@ -84,8 +85,15 @@ CustomKind* intern_custom_kind(std::string_view group,
   made->bumps_generation = true;
   set_names(*made);
   registry().all.push_back(made.get());
+  registry().versions[{made->group, made->plural}].push_back(made.get());
   registry().owned.push_back(std::move(made));
   return registry().all.back();
+}
+
+std::span<CustomKind* const> custom_versions(std::string_view group, std::string_view plural) {
+  const auto found = registry().versions.find({group, plural});
+  if (found == registry().versions.end()) return {};
+  return found->second;
 }
 
 const std::vector<CustomKind*>& custom_kinds() {

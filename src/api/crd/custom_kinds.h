@@ -6,6 +6,7 @@
 // member of a cluster agrees on.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -68,6 +69,7 @@ CustomKind* find_custom_kind(std::string_view group,
                              std::string_view version);
 // Every version that is known, served or not.
 const std::vector<CustomKind*>& custom_kinds();
+std::span<CustomKind* const> custom_versions(std::string_view group, std::string_view plural);
 
 // Objects of two versions of one resource are the same objects.
 inline bool same_resource(const Kind& a, const Kind& b) {

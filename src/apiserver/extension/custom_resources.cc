@@ -2,7 +2,6 @@
 #include "apiserver/extension/custom_resources.h"
 
 #include <algorithm>
-#include <set>
 
 #include "api/conditions.h"
 #include "api/discovery/resources.h"
@@ -108,9 +107,9 @@ void read_deprecations(json::Node spec) {
 
 // A kind stays known until the daemon ends. What was large in its definition must not.
 void free_dropped_versions(json::Node spec, json::Node kept_versions) {
-  for (api::CustomKind* kind : api::custom_kinds()) {
-    bool is_kept =
-        kind->group != spec["group"].string() || kind->plural != spec["names"]["plural"].string();
+  for (api::CustomKind* kind :
+       api::custom_versions(spec["group"].string(), spec["names"]["plural"].string())) {
+    bool is_kept = false;
     for (const json::Node version : kept_versions)
       is_kept = is_kept || version["name"].string() == kind->version;
     if (is_kept) continue;
@@ -172,8 +171,7 @@ void CustomResources::on_change(const api::Change& change) {
   json::Tree tree;
   const json::Node definition = change.after->parse(tree);
   if (change.type == api::ChangeType::kDeleted) {
-    accepted_names_[std::string(definition["spec"]["group"].string())].erase(
-        std::string(change.after->name()));
+    names_.release(definition);
     retire(definition["spec"]["group"].string(), definition["spec"]["names"]["plural"].string());
     free_dropped_versions(definition["spec"], {});
   } else {
@@ -189,8 +187,7 @@ void CustomResources::take(json::Node definition, const api::Object& object) {
   const std::string_view group = spec["group"].string();
   const std::string_view plural = spec["names"]["plural"].string();
   retire(group, plural);
-  accepted_names_[std::string(group)][std::string(object.name())] =
-      json::write(definition["status"]["acceptedNames"]);
+  names_.accept(definition);
   if (!is_established(definition)) return;
   const bool asks = spec["conversion"]["strategy"].string() == "Webhook";
   const std::string converter = asks ? json::write(spec["conversion"]["webhook"]) : "";
@@ -210,46 +207,14 @@ void CustomResources::take(json::Node definition, const api::Object& object) {
     kind->converter = converter;
     if (version["storage"].boolean()) storage = kind;
   }
-  for (api::CustomKind* kind : api::custom_kinds()) {
-    if (kind->group == group && kind->plural == plural) kind->storage = storage;
-  }
+  for (api::CustomKind* kind : api::custom_versions(group, plural))
+    kind->storage = storage;
   read_deprecations(spec);
   free_dropped_versions(spec, spec["versions"]);
 }
 
-std::string CustomResources::taken_name(json::Node definition) const {
-  const json::Node names = definition["spec"]["names"];
-  const auto group = accepted_names_.find(definition["spec"]["group"].string());
-  if (group == accepted_names_.end()) return {};
-  std::vector<std::string> quoted;
-  for (const json::Node name : names) {
-    if (name.is_string()) quoted.push_back(json::write(name));
-  }
-  for (const auto& [other, text] : group->second) {
-    const auto is_in_text = [&in = text](const std::string& name) { return contains(in, name); };
-    if (!names["shortNames"] && std::ranges::none_of(quoted, is_in_text)) continue;
-    json::Tree tree;
-    const Result<json::Node> accepted = tree.parse(text);
-    if (!accepted || other == definition["metadata"]["name"].string()) continue;
-    std::string_view taken;
-    for (std::string_view name : {"plural", "singular", "kind", "listKind"}) {
-      const std::string_view wanted = names[name].string();
-      if (!wanted.empty() && (*accepted)[name].string() == wanted) taken = wanted;
-    }
-    std::set<std::string_view> theirs;
-    for (const json::Node name : (*accepted)["shortNames"])
-      theirs.insert(name.string());
-    for (const json::Node name : names["shortNames"]) {
-      if (theirs.contains(name.string())) taken = name.string();
-    }
-    if (!taken.empty()) return std::string(taken);
-  }
-  return {};
-}
-
 void CustomResources::retire(std::string_view group, std::string_view plural) {
-  for (api::CustomKind* kind : api::custom_kinds()) {
-    if (kind->group != group || kind->plural != plural) continue;
+  for (api::CustomKind* kind : api::custom_versions(group, plural)) {
     kind->served = false;
     schemas_.reset(kind->parsed_schema);
   }
@@ -270,7 +235,7 @@ Result<> admit_definition(Parts& parts, Request& request) {
   api::apply_defaults(*request.kind, object);
   const Wall now = parts.clock.wall();
   const json::Node status = object.object("status");
-  const std::string taken = parts.custom_resources.taken_name(object);
+  const std::string taken = parts.custom_resources.names().taken(object);
   const bool good = taken.empty();
   const std::string_view value = good ? "True" : "False";
   api::set_condition(status,

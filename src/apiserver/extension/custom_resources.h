@@ -3,7 +3,6 @@
 // definitions say, and judges their names.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -12,6 +11,7 @@
 #include "api/crd/custom_kinds.h"
 #include "api/crd/schema_cache.h"
 #include "apiserver/exchange.h"
+#include "apiserver/extension/accepted_names.h"
 
 namespace coracle::apiserver {
 
@@ -30,8 +30,7 @@ class CustomResources final : api::Feed {
   CustomResources& operator=(const CustomResources&) = delete;
 
   void start();  // takes in what is stored
-  // A name that the definition wants and another one of its group has; empty: none.
-  std::string taken_name(json::Node definition) const;
+  const AcceptedNames& names() const { return names_; }
 
  private:
   void on_change(const api::Change& change) override;
@@ -42,8 +41,7 @@ class CustomResources final : api::Feed {
   Pages& pages_;
   api::SchemaCache schemas_;
   bool started_ = false;
-  // status.acceptedNames as JSON, by group and definition. Whole definitions are too large to read.
-  std::map<std::string, std::map<std::string, std::string>, std::less<>> accepted_names_;
+  AcceptedNames names_;
   std::vector<api::CustomKind*> served_;  // at some time
 };
 
