@@ -9,6 +9,7 @@
 #include "api/network/attachments.h"
 #include "api/pod/claims.h"
 #include "api/pod/pod_phase.h"
+#include "api/pod/volume_transfer.h"
 #include "api/quantity.h"
 #include "api/secret_types.h"
 #include "api/selector.h"
@@ -120,10 +121,11 @@ void add_pod(const Object& pod, Groups& groups) {
     groups.push_back(related(Relation::kEndedPod));
   if (!contains(rest, "laim")) return;  // One search spares most Pods the three below.
   if (contains(rest, "\"claimName\"") || contains(rest, "\"volumeClaimTemplate\"")) {
+    const Relation use = node_of(pod).empty() ? Relation::kWaitingClaimUser : Relation::kClaimUser;
     json::Tree tree;
     for (const json::Node volume : parse_part(pod, {"spec", "volumes"}, tree)) {
       if (const std::string claim = claim_of(volume, pod.name()); !claim.empty())
-        groups.push_back(related(Relation::kClaimUser, {pod.ns(), claim}));
+        groups.push_back(related(use, {pod.ns(), claim}));
     }
   }
   if (!contains(rest, "\"resourceClaims\"")) return;
@@ -140,6 +142,8 @@ void add_claim(const Object& object, Groups& groups) {
   const json::Node claim = object.parse(tree);
   if (const std::string_view volume = claim["spec"]["volumeName"].string(); !volume.empty())
     groups.push_back(related(Relation::kClaimOfVolume, {volume}));
+  if (contains(skim_value(object.text(), {"metadata"}), kBackupLabel))  // The annotations begin so.
+    groups.push_back(related(Relation::kClaimForBackup));
   if (is_bound(claim)) return;
   groups.push_back(related(Relation::kUnboundClaim));
   groups.push_back(related(Relation::kUnboundClaim, {storage_class_of(claim)}));

@@ -43,10 +43,12 @@ enum class Relation : uint8_t {
   kPodWithAddress,      // a Pod with podIPs: none
   kLargePod,            // a Pod beyond kOrdinaryPodBytes: namespace
   kPodWithNetworks,     // a bound Pod that asks for second interfaces: none
-  kClaimUser,           // a Pod: namespace, PersistentVolumeClaim
+  kClaimUser,           // a Pod with a node: namespace, PersistentVolumeClaim
+  kWaitingClaimUser,    // a Pod without one: likewise
   kDeviceUser,          // a Pod with resourceClaims: namespace, claim or template
   kClaimOfVolume,       // a PersistentVolumeClaim: its volumeName
   kUnboundClaim,        // a PersistentVolumeClaim that is not bound: none, or its class
+  kClaimForBackup,      // a PersistentVolumeClaim with a label or annotation of backups: none
   kVolumeOfClaim,       // a PersistentVolume: namespace and name of its claimRef
   kFreeVolume,          // an available PersistentVolume without a claimRef: see free_volumes_for()
   kVolumeOfDriver,      // a PersistentVolume: its CSI driver or its provisioner

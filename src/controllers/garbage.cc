@@ -132,13 +132,24 @@ bool lives_elsewhere(const Now& now, const Parsed& dependent, json::Node referen
   const api::Kind* kind = kind_of(reference);
   const auto made = parse_rfc3339(dependent.node["metadata"]["creationTimestamp"].string());
   if (!kind->namespaced || !made || now.wall - *made > kJustMade) return false;
-  bool found = false;
-  api::for_each(now.state, api::kNamespace, {}, [&](const api::ObjectRef& ns) {
-    if (found) return;
-    const api::ObjectRef owner = now.state.get(*kind, ns->name(), reference["name"].string());
-    found = owner && owner->uid() == reference["uid"].string();
-  });
-  return found;
+  struct Search final : api::Visitor {
+    Search(const api::State& in, const api::Kind& of, json::Node named)
+        : state(in),
+          kind(of),
+          reference(named) {}
+    bool visit(const api::ObjectRef& ns) override {
+      const api::ObjectRef owner = state.get(kind, ns->name(), reference["name"].string());
+      is_found = owner && owner->uid() == reference["uid"].string();
+      return !is_found && --namespaces_left > 0;
+    }
+    const api::State& state;
+    const api::Kind& kind;
+    json::Node reference;
+    size_t namespaces_left = 256;
+    bool is_found = false;
+  } search(now.state, *kind, reference);
+  now.state.list(api::kNamespace, {}, search);
+  return search.is_found;
 }
 
 api::Note misplaced_owner(const Parsed& object, json::Node reference) {

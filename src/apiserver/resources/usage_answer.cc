@@ -5,6 +5,7 @@
 #include <set>
 
 #include "api/metrics.h"
+#include "api/relations.h"
 #include "api/selector.h"
 #include "api/usage.h"
 #include "base/bytes.h"
@@ -87,12 +88,21 @@ void UsageAnswer::choose() {
     items_[object->key()].object = object;
     nodes_.insert(std::move(node));
   };
-  if (request.name.empty()) {
-    api::for_each(parts_.store, kind, request.ns, take);
+  const auto take_named = [&](std::string_view ns, std::string_view name) {
+    if (const api::ObjectRef object = parts_.store.get(kind, ns, name)) take(object);
+  };
+  if (!request.name.empty()) return take_named(request.ns, request.name);
+  if (!of_pods_) {
+    api::for_each(parts_.store, kind, {}, take);
     return;
   }
-  const api::ObjectRef object = parts_.store.get(kind, request.ns, request.name);
-  if (object) take(object);
+  // Only Pods that have started use anything, and there may be very many others.
+  api::for_each_related_key(parts_.store, api::related(api::Relation::kPodWithAddress), nullptr,
+                            [&](const api::Key& key) {
+                              if (request.ns.empty() || key.ns == request.ns)
+                                take_named(key.ns, key.name);
+                              return true;
+                            });
 }
 
 void UsageAnswer::ask() {

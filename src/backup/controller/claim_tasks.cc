@@ -84,22 +84,24 @@ Result<> add_claim(Task& task, const api::Object& claim, const api::Object& volu
 
 std::vector<ScheduledClaim> labelled_claims(const api::State& state, Duration default_interval) {
   std::vector<ScheduledClaim> claims;
-  api::for_each(state, api::kPersistentVolumeClaim, {}, [&](const api::ObjectRef& claim) {
-    if (!is_labelled(*claim) || !has_volume(*claim)) return;
-    json::Tree tree;
-    claims.push_back({claim_series(claim->ns(), claim->name()), std::string(claim->uid()),
-                      claim_schedule(claim->parse(tree), default_interval)});
-  });
+  api::for_each_related(
+      state, api::related(api::Relation::kClaimForBackup), [&](const api::ObjectRef& claim) {
+        if (!is_labelled(*claim) || !has_volume(*claim)) return;
+        json::Tree tree;
+        claims.push_back({claim_series(claim->ns(), claim->name()), std::string(claim->uid()),
+                          claim_schedule(claim->parse(tree), default_interval)});
+      });
   return claims;
 }
 
 AcceptedShrinks accepted_shrinks(const api::State& state) {
   AcceptedShrinks accepted;
-  api::for_each(state, api::kPersistentVolumeClaim, {}, [&](const api::ObjectRef& claim) {
-    if (const std::optional<Wall> time = parse_rfc3339(
-            api::skim(claim->text(), {"metadata", "annotations", kAcceptShrinkAnnotation})))
-      accepted[claim_series(claim->ns(), claim->name())] = *time;
-  });
+  api::for_each_related(
+      state, api::related(api::Relation::kClaimForBackup), [&](const api::ObjectRef& claim) {
+        if (const std::optional<Wall> time = parse_rfc3339(
+                api::skim(claim->text(), {"metadata", "annotations", kAcceptShrinkAnnotation})))
+          accepted[claim_series(claim->ns(), claim->name())] = *time;
+      });
   return accepted;
 }
 

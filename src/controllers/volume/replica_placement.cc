@@ -45,15 +45,16 @@ ReplicaPlacement::ReplicaPlacement(const Now& now, std::string_view storage_clas
 }
 
 void ReplicaPlacement::consider_pod_of(const api::Object& claim) {
-  api::for_each_related(
-      now_.state, api::related(api::Relation::kClaimUser, {claim.ns(), claim.name()}),
-      [&](const api::ObjectRef& object) {
-        if (pod_ || !contains(object->text(), claim.name())) return;
-        const Parsed pod = parse(object);
-        if (has_ended(pod.node) || std::ranges::count(api::claims_of(pod.node), claim.name()) == 0)
-          return;
-        pod_ = object;
-      });
+  const auto consider = [&](const api::ObjectRef& object) {
+    const Parsed pod = parse(object);
+    if (!has_ended(pod.node) && std::ranges::count(api::claims_of(pod.node), claim.name()) > 0)
+      pod_ = object;
+    return !pod_;
+  };
+  for (const api::Relation use : {api::Relation::kClaimUser, api::Relation::kWaitingClaimUser}) {
+    if (!pod_)
+      api::for_each_related(now_.state, api::related(use, {claim.ns(), claim.name()}), consider);
+  }
   if (!pod_) return;
   for (const std::string& name : api::claims_of(parse(pod_).node)) {
     const api::ObjectRef other = now_.state.get(api::kPersistentVolumeClaim, claim.ns(), name);

@@ -82,20 +82,29 @@ Result<> provision_replicated(const Now& now,
   return {};
 }
 
+// It provisions one claim, since the next one's place depends on it.
 Result<api::Plan> plan_replicated_claims(const Now& now, const api::Key&) {
   constexpr size_t kFailuresMax = 64;  // in one plan
+  constexpr size_t kClaimsMax = 1024;  // of one class
   api::Plan plan;
-  api::for_each_related(
-      now.state, api::related(api::Relation::kUnboundClaim), [&](const api::ObjectRef& object) {
-        const api::ObjectRef made_by =
-            plan.calls.empty() ? replicated_class_of(now.state, *object) : api::ObjectRef();
-        if (!made_by || now.state.get(api::kPersistentVolume, {}, provisioned_volume_name(*object)))
-          return;
-        const Parsed claim = parse(object);
-        const Result<> made = provision_replicated(now, claim, parse(made_by).node, plan);
-        if (!made && plan.notes.size() < kFailuresMax)
-          fail_provisioning(claim, made.error().message, plan);
-      });
+  size_t seen = 0;
+  const auto provision = [&](const api::ObjectRef& object) {
+    const api::ObjectRef made_by = replicated_class_of(now.state, *object);
+    if (made_by && !now.state.get(api::kPersistentVolume, {}, provisioned_volume_name(*object))) {
+      const Parsed claim = parse(object);
+      const Result<> made = provision_replicated(now, claim, parse(made_by).node, plan);
+      if (!made && plan.notes.size() < kFailuresMax)
+        fail_provisioning(claim, made.error().message, plan);
+    }
+    return plan.calls.empty() && ++seen < kClaimsMax;
+  };
+  api::for_each(now.state, api::kStorageClass, {}, [&](const api::ObjectRef& each) {
+    if (!plan.calls.empty() || api::skim(each->text(), {"provisioner"}) != api::kReplicatedDriver)
+      return;
+    seen = 0;
+    api::for_each_related(now.state, api::related(api::Relation::kUnboundClaim, {each->name()}),
+                          provision);
+  });
   return plan;
 }
 

@@ -2,6 +2,7 @@
 // Brings claims and volumes together (upstream pkg/controller/volume/persistentvolume). Keys are
 // claims and volumes; a plan writes each object once, and the change wakes whoever goes on.
 #include "api/pod/claims.h"
+#include "api/relations.h"
 #include "base/bytes.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
@@ -91,9 +92,16 @@ bool ClaimPlan::take_default_class() {
 }
 
 void ClaimPlan::wait_for_consumer() {
+  constexpr size_t kNamedPodsMax = 10;
   std::string pods;
-  for (const ClaimUser& user : users_of(now_.state, claim_).known)
-    pods += join({pods.empty() ? "" : ",", user.pod});
+  size_t count = 0;
+  api::for_each_related(
+      now_.state,
+      api::related(api::Relation::kWaitingClaimUser, {claim_.ref->ns(), claim_.ref->name()}),
+      [&](const api::ObjectRef& pod) {
+        pods += join({pods.empty() ? "" : ",", pod->name()});
+        return ++count < kNamedPodsMax;
+      });
   if (pods.empty())
     note(false, "WaitForFirstConsumer", "waiting for first consumer to be created before binding");
   else

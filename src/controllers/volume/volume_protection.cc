@@ -18,31 +18,21 @@ constexpr std::string_view kClaimTemplate = "\"volumeClaimTemplate\"";
 // Of a pod that has nothing left to run; finalizers may keep it.
 constexpr std::string_view kShutDown = "\"deletionGracePeriodSeconds\":0";
 
-}  // namespace
-
-ClaimUsers users_of(const api::State& state, const Parsed& claim) {
+// The kubelet starts no Pod that uses a claim being deleted, so only one with a node counts.
+bool may_be_used(const Now& now, const Parsed& claim, api::Plan& plan) {
   const std::string_view name = claim.ref->name();
-  std::vector<ClaimUser> users;
+  bool is_used = false;
   const bool is_complete = api::for_each_related(
-      state, api::related(api::Relation::kClaimUser, {claim.ref->ns(), name}),
+      now.state, api::related(api::Relation::kClaimUser, {claim.ref->ns(), name}),
       [&](const api::ObjectRef& pod) {
-        const std::vector<std::string> claims = api::claims_of(parse(pod).node);
-        if (std::ranges::find(claims, name) == claims.end()) return;
-        // The kubelet starts no Pod that uses a claim being deleted, so only one with a node
-        // counts. One that is shut down may itself wait for the claims that it owns.
+        // One that is shut down may itself wait for the claims that it owns.
         const bool waits =
             contains(pod->text(), kShutDown) && is_controlled_by(claim.node, pod->uid());
-        users.push_back({std::string(pod->name()), !api::node_of(*pod).empty() && !waits});
+        is_used = !waits && std::ranges::count(api::claims_of(parse(pod).node), name) > 0;
+        return !is_used;
       });
-  return {std::move(users), is_complete};
-}
-
-namespace {
-
-bool may_be_used(const Now& now, const Parsed& claim, api::Plan& plan) {
-  const ClaimUsers users = users_of(now.state, claim);
-  if (!users.is_complete) plan.again_after = kRetryUnreadable;
-  return !users.is_complete || std::ranges::any_of(users.known, &ClaimUser::protects);
+  if (!is_complete) plan.again_after = kRetryUnreadable;
+  return is_used || !is_complete;
 }
 
 Result<api::Plan> plan_protection(const Now& now, const api::Key& key) {

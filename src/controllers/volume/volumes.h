@@ -21,14 +21,4 @@ bool has_pinned_node(const api::State& state, json::Node volume);
 // Writes the path and the node affinity of the local-path volume `name` on that Node.
 void place_local_volume(json::Node spec, std::string_view name, json::Node node);
 
-struct ClaimUser {
-  std::string pod;
-  bool protects = false;  // It keeps the claim from being deleted.
-};
-struct ClaimUsers {
-  std::vector<ClaimUser> known;
-  bool is_complete = true;  // False: a Pod of the namespace cannot be read.
-};
-ClaimUsers users_of(const api::State& state, const Parsed& claim);
-
 }  // namespace coracle::controllers

@@ -55,6 +55,8 @@ struct World {
                                   R"("}},"spec":{"nodeName":")", node,
                                   R"(","containers":[{"name":"c","image":"i"}]}})"}));
     EXPECT_EQ(made->status, 201) << made->body;
+    bench.merge(join({kPods, "/", name, "/status"}),
+                R"({"status":{"podIP":"10.42.0.2","podIPs":[{"ip":"10.42.0.2"}]}})");
     return std::string(made->json()["metadata"]["uid"].string());
   }
   Bench bench;
