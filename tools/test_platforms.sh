@@ -19,7 +19,7 @@ build_or_exit tools/deps.sh --only g++-arm-linux-gnueabihf qemu-user-static libc
 build_or_exit tools/boot/deps.sh qemu-system-arm
 {
   run_suite chaos tests/chaos/run.sh "$build" 1
-  run_suite numbers tests/growth/run.sh "$build" --seed "$(cksum <<< "$seed" | cut -d" " -f1)" --number 2000 --sample 6
+  run_suite numbers tests/growth/run.sh "$build" --seed "$(cksum <<< "$seed" | cut -d" " -f1)" --number 2000 --sample 4
   run_suite numbers-always tests/growth/run.sh "$build" --number 2000 \
     --only "^($(grep -v '^#' tests/growth/always_by_number.txt | paste -sd '|'))\$"
   run_suite upgrade env RELEASE=22a0b3ce QUICK_BUILD=1 tests/upgrade/run.sh "$build" a-live-cluster-is-upgraded

@@ -54,13 +54,13 @@ class Symbols:
         self.addresses = [int(row[0], 16) for row in rows]
         self.names = [row[2].replace("(anonymous namespace)::", "").partition("(")[0] for row in rows]
 
-    def busiest(self, stacks):
+    def busiest(self, stacks, depth=2):
         """The commonest innermost functions of the daemon itself."""
         counts = collections.Counter()
         for stack in stacks:
             names = (self.names[bisect.bisect(self.addresses, address) - 1] for address in stack if address)
             own = [name[9:] for name in names if name.startswith("coracle::") and "::json::Node::" not in name]
-            counts[" < ".join(list(dict.fromkeys(own))[:2])] += 1
+            counts[" < ".join(list(dict.fromkeys(own))[:depth])] += 1
         return "; ".join(f"{100 * count // len(stacks)} % {name}" for name, count in counts.most_common(2))
 
 
@@ -90,7 +90,7 @@ class Daemon:
         """The CPU seconds of the event loop's longest turn since the last call, and what it was busy with."""
         nanoseconds, *stack = struct.unpack_from(f"Q{SAMPLE_FRAMES}I", self.counters, TURN_OFFSET)
         struct.pack_into("Q", self.counters, TURN_OFFSET, 0)
-        return nanoseconds / 1e9, symbols.busiest([stack])
+        return nanoseconds / 1e9, symbols.busiest([stack], SAMPLE_FRAMES)
 
     def running_tasks(self):
         tasks = read(self.cgroup + "/tasks") or read(self.cgroup + "/cgroup.threads")
