@@ -111,6 +111,7 @@ std::string BackupController::problem_of_settings() const {
 }
 
 void BackupController::on_writer_status() {
+  if (!context_.store.is_indexed()) return review_after(kIndexPoll);
   port::Clock& clock = context_.host.clock();
   if (!failure_) failure_.emplace(client_, clock, node_name_, "BackupUploadFailed");
   if (!warning_) warning_.emplace(client_, clock, node_name_, "BackupWarning");

@@ -86,7 +86,7 @@ void BackupWriter::on_alarm(port::Timer&) {
     round_problem_ = "a backup has made no progress for an hour";
     return publish();
   }
-  if (!parts_.server.store.is_indexed()) return timer_->arm(now() + milliseconds(200));
+  if (!parts_.server.store.is_indexed()) return timer_->arm(now() + kIndexPoll);
   needs_review_ = false;
   timetable_.set_series(settings_.interval,
                         labelled_claims(parts_.server.store, settings_.interval));

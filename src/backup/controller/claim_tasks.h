@@ -14,6 +14,9 @@ struct ScheduledClaim {
   Result<Schedule> schedule;
 };
 
+// How often to check whether the store has built the index, which the next two functions read.
+inline constexpr Duration kIndexPoll = milliseconds(200);
+
 // Those with the label coracle.io/backup=true. A Pending one has no data, so it is left out.
 std::vector<ScheduledClaim> labelled_claims(const api::State& state, Duration default_interval);
 AcceptedShrinks accepted_shrinks(const api::State& state);  // An invalid time accepts nothing.
