@@ -89,7 +89,8 @@ const api::Kind* version_named(json::Node rules,
   for (const api::Kind* twin : api::twin_kinds()) {
     if (twin->stored_as == request.kind && names(rules, request, operation, *twin)) return twin;
   }
-  for (const api::CustomKind* version : api::custom_kinds()) {
+  for (const api::CustomKind* version :
+       api::custom_versions(request.kind->group, request.kind->plural)) {
     if (version->served && api::same_resource(*version, *request.kind) &&
         names(rules, request, operation, *version))
       return version;

@@ -11,7 +11,7 @@ namespace {
 
 // The version that an entry was noted in, if a webhook stands between it and the request's.
 const api::Kind* version_of(const api::ManagedEntry& entry, const api::Kind& spoken) {
-  for (const api::CustomKind* each : api::custom_kinds()) {
+  for (const api::CustomKind* each : api::custom_versions(spoken.group, spoken.plural)) {
     if (api::same_resource(*each, spoken) && api::group_version(*each) == entry.api_version)
       return is_converted(*each, spoken) ? each : nullptr;
   }
