@@ -27,6 +27,8 @@ std::string record_name(std::string_view type, std::string_view subject);
 inline constexpr std::string_view kAdminCertificatesRecord = "kubeconfig";
 // With the name of a server. Its member `ids` has the join tokens of that server's options.
 inline constexpr std::string_view kServerTokensRecord = "tokens";
+// With the name of a server. It has the server's shortage as `problem`, and `paused`.
+inline constexpr std::string_view kServerMemoryRecord = "memory";
 inline std::string settings_record_name() {
   return record_name("settings", "cluster");
 }

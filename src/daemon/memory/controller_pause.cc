@@ -10,7 +10,6 @@ namespace coracle::daemon {
 namespace {
 
 constexpr uint32_t kKillsMin = 2;
-constexpr uint64_t kManyObjects = 300;  // A new cluster has fewer.
 constexpr Duration kPausePerKill = minutes(5);
 constexpr Duration kPoll = seconds(5);
 constexpr Duration kProvenAfter = minutes(10);  // of running; earlier kills then do not count
@@ -28,16 +27,18 @@ bool ControllerPause::is_due(const ServerState& state) {
          (kills == kKillsMin && api::quarantined_objects(*state.store).empty());
 }
 
-ControllerPause::ControllerPause(ServerState& state, ControlPlane& control_plane)
+ControllerPause::ControllerPause(ServerState& state,
+                                 ControlPlane& control_plane,
+                                 HeapGuard& heap_guard)
     : state_(state),
       control_plane_(control_plane),
+      heap_guard_(heap_guard),
       condition_(
           control_plane.client(), state.platform.clock(), state.node_name(), "ControllersPaused"),
-      timer_(state.platform.clock().timer(*this)),
-      is_paused_(is_due(state)) {
+      timer_(state.platform.clock().timer(*this)) {
   const Mono now = state.platform.clock().now();
   const uint32_t kills = kills_of(state.platform.budget());
-  if (!is_paused_) {
+  if (!control_plane_.is_paused()) {
     condition_.set({});
     if (kills > 0) timer_->arm(now + kProvenAfter);
     return;
@@ -47,7 +48,7 @@ ControllerPause::ControllerPause(ServerState& state, ControlPlane& control_plane
   objects_at_start_ = objects_before_ = counts.all;
   paused_until_ = now + pause;
   const std::string advice =
-      counts.all < kManyObjects
+      counts.advice.empty()
           ? "It has few objects, so look for other processes that take the device's memory"
           : counts.advice + ", by name or label: owners and namespaces are not cleaned up now";
   const std::string problem =
@@ -62,7 +63,7 @@ ControllerPause::ControllerPause(ServerState& state, ControlPlane& control_plane
 
 // It waits for the end of the deletions, which another kill would interrupt.
 void ControllerPause::on_alarm(port::Timer&) {
-  if (!is_paused_) {
+  if (!control_plane_.is_paused()) {
     *state_.platform.budget().memory_kills = 0;
     return;
   }
@@ -76,9 +77,9 @@ void ControllerPause::on_alarm(port::Timer&) {
 
 void ControllerPause::resume() {
   LOG(kInfo, "daemon: the controllers resume");
-  is_paused_ = false;
   condition_.set({});
   control_plane_.resume_controllers();
+  heap_guard_.on_pause_changed();
   timer_->arm(state_.platform.clock().now() + kProvenAfter);
 }
 

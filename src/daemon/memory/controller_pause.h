@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "cluster/report/node_condition.h"
+#include "daemon/memory/heap_guard.h"
 #include "daemon/server/control_plane.h"
 
 namespace coracle::daemon {
@@ -14,7 +15,7 @@ class ControllerPause final : port::Alarm {
  public:
   static bool is_due(const ServerState& state);
 
-  ControllerPause(ServerState& state, ControlPlane& control_plane);
+  ControllerPause(ServerState& state, ControlPlane& control_plane, HeapGuard& heap_guard);
 
  private:
   void on_alarm(port::Timer& timer) override;
@@ -22,9 +23,9 @@ class ControllerPause final : port::Alarm {
 
   ServerState& state_;
   ControlPlane& control_plane_;
+  HeapGuard& heap_guard_;
   cluster::NodeCondition condition_;
   std::unique_ptr<port::Timer> timer_;
-  bool is_paused_ = false;
   Mono paused_until_;
   uint64_t objects_at_start_ = 0;
   uint64_t objects_before_ = 0;

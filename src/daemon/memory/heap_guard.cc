@@ -13,7 +13,6 @@ namespace {
 
 using budget::Component;
 
-constexpr std::string_view kRecordType = "memory";
 constexpr size_t kChangesPerCheck = 16;       // at least, so that an idle server reads nothing
 constexpr size_t kUnnoticedGrowthBytes = 16;  // as when a number gets more digits
 constexpr Duration kCheckPause = milliseconds(50);
@@ -28,13 +27,13 @@ HeapGuard::HeapGuard(ServerState& state, ControlPlane& control_plane)
       control_plane_(control_plane),
       clock_(state.platform.clock()),
       budget_(state.platform.budget()),
-      own_record_(api::record_name(kRecordType, state.node_name())),
+      own_record_(api::record_name(api::kServerMemoryRecord, state.node_name())),
       condition_(control_plane.client(), clock_, state.node_name(), "MemoryShort"),
       update_(state.record_context(), *this),
       timer_(clock_.timer(*this)) {
   state_.store->subscribe(*this);
   condition_.set({});
-  withdraw_if_stale(state_.store->get(api::kConfigMap, api::kRecordNamespace, own_record_));
+  on_pause_changed();
   timer_->arm(clock_.now() + kPoll);
 }
 
@@ -42,22 +41,29 @@ HeapGuard::~HeapGuard() {
   state_.store->unsubscribe(*this);
 }
 
-// The record may tell the other servers of a shortage that has ended with a restart.
-void HeapGuard::withdraw_if_stale(const api::ObjectRef& record) {
+// The record may report a shortage that has ended with a restart, or a pause that has changed.
+void HeapGuard::renew_if_stale(const api::ObjectRef& object) {
   json::Tree tree;
-  if (!record || !problem_.empty() || api::parse_record(record, tree)["problem"].string().empty())
+  const json::Node record = api::parse_record(object, tree);
+  if (record["paused"].boolean() == control_plane_.is_paused() &&
+      (!problem_.empty() || record["problem"].string().empty()))
     return;
   is_record_current_ = false;
   timer_->arm(clock_.now() + kPoll);
+}
+
+void HeapGuard::on_pause_changed() {
+  renew_if_stale(state_.store->get(api::kConfigMap, api::kRecordNamespace, own_record_));
 }
 
 void HeapGuard::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
   const bool is_record = api::is_record(object.kind(), object.ns(), object.name());
   if (is_record && object.name() == own_record_) {
-    withdraw_if_stale(change.after);
-  } else if (is_record &&
-             object.name().substr(api::kRecordPrefix.size()).starts_with(kRecordType)) {
+    renew_if_stale(change.after);
+  } else if (is_record && object.name()
+                              .substr(api::kRecordPrefix.size())
+                              .starts_with(api::kServerMemoryRecord)) {
     json::Tree tree;
     const std::string_view problem = api::parse_record(change.after, tree)["problem"].string();
     const bool is_over = problem.empty() || change.type == api::ChangeType::kDeleted;
@@ -107,11 +113,12 @@ void HeapGuard::check() {
     announce({});
   } else if (held > limit && (problem_.empty() || clock_.now() >= announce_at_)) {
     const bool is_new = problem_.empty();
+    const std::string advice = count_objects(*state_.store, budget_.shares).advice;
     announce(join({"server ", state_.node_name(),
                    " is short of memory, so no objects can be created. It holds ",
                    std::to_string(held >> 20), " MiB, and its share \"",
-                   budget_.shares.furthest_over_share().name, "\" is the furthest exceeded. ",
-                   count_objects(*state_.store, budget_.shares).advice}));
+                   budget_.shares.furthest_over_share().name, "\" is the furthest exceeded",
+                   advice.empty() ? "" : ". ", advice}));
     if (is_new) LOG(kError, "daemon: refusing new objects", kv("error", problem_));
   }
   if (!is_record_current_ && !update_.is_running()) {
@@ -132,6 +139,7 @@ void HeapGuard::announce(std::string problem) {
 Result<std::string> HeapGuard::revise(json::Node record) {
   json::Tree tree;
   tree.make_object().set("problem", problem_);
+  tree.root().set("paused", control_plane_.is_paused());
   tree.root().set("serial", record["serial"].integer() + 1);
   return json::write(tree.root());
 }

@@ -21,6 +21,8 @@ class HeapGuard final : api::Feed, cluster::RecordUpdate::Editor, port::Alarm {
   HeapGuard(const HeapGuard&) = delete;
   HeapGuard& operator=(const HeapGuard&) = delete;
 
+  void on_pause_changed();  // The other servers learn of a ControllerPause from the same record.
+
  private:
   struct Shortage {
     std::string problem;
@@ -32,7 +34,7 @@ class HeapGuard final : api::Feed, cluster::RecordUpdate::Editor, port::Alarm {
   Result<std::string> revise(json::Node record) override;
   void on_updated(Result<> outcome) override;
   uint64_t measure();
-  void withdraw_if_stale(const api::ObjectRef& record);
+  void renew_if_stale(const api::ObjectRef& object);
   void check();
   void announce(std::string problem);
   void apply_shortages();

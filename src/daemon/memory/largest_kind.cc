@@ -11,6 +11,7 @@
 namespace coracle::daemon {
 namespace {
 
+constexpr uint64_t kManyObjects = 300;   // A new cluster has fewer.
 constexpr size_t kNamespacesMax = 4096;  // that are compared
 
 uint64_t count_of(const store::Store& store, const api::Kind& kind, std::string_view ns) {
@@ -72,6 +73,8 @@ ObjectCounts count_objects(const store::Store& store, const budget::Shares& shar
   if (figures.index_bytes > shares.bytes_of(budget::Component::kIndex) / 2) {
     largest = figures.most_indexed;
     most = count_of(store, *largest, {});
+  } else if (counts.all < kManyObjects) {
+    return counts;
   }
   counts.advice =
       join({"The likely cause is ", std::to_string(most), " ", api::group_resource(*largest),

@@ -12,7 +12,7 @@ namespace coracle::daemon {
 
 struct ObjectCounts {
   uint64_t all = 0;    // apart from Events, which usually take no memory
-  std::string advice;  // a sentence without its full stop
+  std::string advice;  // a sentence without its full stop; empty if there are few objects
 };
 
 // It reads all keys, but few objects.

@@ -27,6 +27,7 @@ class ControlPlane {
 
   void start_controllers();   // From now on they run whenever this server leads.
   void resume_controllers();  // after a ControllerPause
+  bool is_paused() const { return is_paused_; }
   void note_memory_use(budget::Shares& shares) const { leader_->note_memory_use(shares); }
   void offer_plan_memory(size_t free_bytes);  // that the other shares leave unused
   void refuse_creates(std::string why);       // empty: they are accepted

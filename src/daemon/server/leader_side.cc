@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/conditions.h"
 #include "api/credential_records.h"
 #include "api/network/server_addresses.h"
 #include "api/servers_annotation.h"
@@ -87,11 +86,10 @@ std::string endpoints_body(const std::vector<port::Endpoint>& servers) {
 }
 
 bool is_paused(const api::State& state, std::string_view server) {
-  const api::ObjectRef node = state.get(api::kNode, {}, server);
+  const api::ObjectRef record = state.get(api::kConfigMap, api::kRecordNamespace,
+                                          api::record_name(api::kServerMemoryRecord, server));
   json::Tree tree;
-  return node &&
-         api::find_condition(node->parse(tree)["status"], "ControllersPaused")["status"].string() ==
-             "True";
+  return api::parse_record(record, tree)["paused"].boolean();
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ ServerMonitors::ServerMonitors(ServerState& state,
       settings_(state.record_context(), client, state.config.given_settings(), *this),
       address_(state.platform, state.options(), state.layout(), client, state.inputs),
       heap_(state, control_plane),
-      pause_(state, control_plane) {
+      pause_(state, control_plane, heap_) {
   state.peers->use_responder(&search_responder_);
   state.peers->report_callers_to(&former_cluster_);
 }
