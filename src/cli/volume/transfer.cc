@@ -68,10 +68,17 @@ Result<> Transfer::refresh() {
 
 Result<> Transfer::wait_for_target() {
   Backoff poll = kTransferPoll;
-  for (size_t polls = 0; polls < kFailedPollsMax; ++polls) {
+  std::string shown;
+  for (size_t failed_polls = 0; failed_polls < kFailedPollsMax;) {
     Document status;
     TRY(api_.get_status(state_.to, volume_name_, status));
-    if (status.root["id"].string() == state_.id) return {};
+    const std::string_view obstacle = status.root["obstacle"].string();
+    if (status.root["id"].string() != state_.id)
+      ++failed_polls;
+    else if (obstacle.empty())
+      return {};
+    else if (std::exchange(shown, obstacle) != obstacle)
+      print_error(join({printable(obstacle), "\n"}));
     pause(api_.machine(), poll.next());
     TRY(refresh());
   }

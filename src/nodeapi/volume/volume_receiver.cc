@@ -13,6 +13,7 @@ namespace {
 using api::TransferPhase;
 
 constexpr Duration kUploadBeginsWithin = seconds(60);
+constexpr Duration kImportMemoryWait = seconds(30);  // An import must not replace data much later.
 constexpr std::string_view kWaitingForMemory =
     "waiting for the memory that other transfers and backups of this node use";
 constexpr size_t kLastPassesMax = 3;  // Each one stops the Pods.
@@ -42,6 +43,7 @@ void VolumeReceiver::reconcile() {
   if (view.transfer.id != transfer_.id || view.transfer.phase != transfer_.phase)
     enter(view.transfer);
   is_step_done_ = is_step_done_ || is_unknown;
+  const bool has_memory = reserve_memory();
   if (job_.is_pending() || directory_.is_opening() || is_reporting_ || host_.now() < retry_at_)
     return;
   if (next_phase_ == TransferPhase::kStopping && !view.is_node_ready) {
@@ -53,8 +55,29 @@ void VolumeReceiver::reconcile() {
     return;
   if (next_phase_ != TransferPhase::kNone) return report(*view.object);
   if (is_step_done_) return;
+  if (!has_memory) {
+    if (transfer_.kind != api::TransferKind::kMove && host_.now() - entered_ >= kImportMemoryWait)
+      on_step_done(
+          fail(Code::kTimeout, join({"gave up ", kWaitingForMemory, "; try again later"})));
+    return;
+  }
   if (path_.empty() || directory_.is_lost()) return directory_.open(volume_);
   if (const Result<> started = start_step(view); !started) on_step_done(started);
+}
+
+// The status shows the outcome from the start, and the command holds its archive back meanwhile.
+bool VolumeReceiver::reserve_memory() {
+  if (!transfer_.can_be_cancelled()) return memory_.try_resize(0);
+  if (is_step_done_) return true;
+  if (!memory_.try_resize(kWalkBytes)) {
+    obstacle_ = kWaitingForMemory;
+    return false;
+  }
+  if (obstacle_ == kWaitingForMemory) {
+    obstacle_.clear();
+    entered_ = host_.now();
+  }
+  return true;
 }
 
 void VolumeReceiver::enter(const api::VolumeTransfer& transfer) {
@@ -91,17 +114,13 @@ Result<> VolumeReceiver::start_step(const VolumeView& view) {
     obstacle_ = kWaitingForPods;
     return {};
   }
-  if (obstacle_ == kWaitingForPods || obstacle_ == kWaitingForMemory) obstacle_.clear();
+  if (obstacle_ == kWaitingForPods) obstacle_.clear();
   auto step = std::make_unique<ReceiveStep>();
   describe_volume(view, *step);
   if (transfer_.can_be_cancelled()) {
     if (view.is_movable ? path_ != host_.storage_path(volume_) : !view.is_served_here)
       return fail(Code::kBadRequest,
                   join({"the claim is not in the data directory of node ", host_.name()}));
-    if (!memory_.try_resize(kWalkBytes)) {
-      obstacle_ = kWaitingForMemory;
-      return {};
-    }
     if (!std::exchange(has_live_copy_, false) && is_move && !is_copying)
       return fail(Code::kUnavailable, "the last pass was interrupted");
     if (is_move) TRY(find_source(*step));

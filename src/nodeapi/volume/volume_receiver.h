@@ -33,6 +33,7 @@ class VolumeReceiver final : ClaimDirectory::Listener, ReceiveListener, api::Cal
   void write_status(json::Node status) const;
 
  private:
+  bool reserve_memory();
   void enter(const api::VolumeTransfer& transfer);
   Result<> start_step(const VolumeView& view);
   void describe_volume(const VolumeView& view, ReceiveStep& step) const;

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 # needs: tar
-# A node with 64 MiB gives its metrics beside three exports that nobody reads. An import waits for their memory, and says so.
+# A node with 64 MiB gives its metrics beside three exports that nobody reads. An import waits 30 seconds for their memory.
 . "$TOP/tests/cluster/claims.sh"
 own_hosts 6
 with_memory_cap $((64 << 20)) start_server 6
@@ -25,9 +25,13 @@ for claim in 1 2 3; do
 done
 contains metrics "$(k get --raw /api/v1/nodes/h6/proxy/metrics/resource)" node_memory_working_set_bytes
 
-volume import c4 seed.tar --to h6 2> import.log &
+head -c 30M /dev/zero | tr '\0' y > seed/large  # The buffers of a connection do not hold it.
+tar -cf large.tar -C seed .
+refuses "gave up waiting for the memory" volume import c4 large.tar --to h6
+volume import c4 large.tar --to h6 2> import.log &
 import=$!
 eventually 30 grep -q "waiting for the memory" import.log
 kill "${readers[@]}"
 wait $import
 equal "the imported file" "$(cat "$(directory_of c4 6)/file")" text
+cmp seed/large "$(directory_of c4 6)/large"
