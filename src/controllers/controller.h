@@ -105,8 +105,8 @@ struct Memory {
 
   std::string hints;   // what was last told of a Service's hints by topology
   std::string doomed;  // uids of the pods that a Node's taints will evict, one after the other
-  std::optional<api::Key> last_surplus_pod;  // of a pass over the Pods of a crowded Node
-  std::string last_node;                     // of a sweep over Nodes, or that a zone has given up
+  std::optional<api::Key> last_key;  // of a pass over the Pods of a Node, or the claims of a class
+  std::string last_node;             // of a sweep over Nodes, or that a zone has given up
   Mono last_node_at;
   std::string resume_after;  // the storage key up to which a namespace has been emptied
   Mono next_pass;            // over all Nodes, for the UpdatePlans

@@ -81,7 +81,7 @@ void for_some_surplus_pods(const Now& now, const api::Key& node, api::Plan& plan
   constexpr size_t kSlicePods = 256;
   constexpr Duration kPauseBetweenSlices = milliseconds(100);
   constexpr Duration kPauseBetweenPasses = minutes(1);
-  std::optional<api::Key>& last = now.memories->of(node).last_surplus_pod;
+  std::optional<api::Key>& last = now.memories->of(node).last_key;
   const std::optional<api::Key> after = std::exchange(last, std::nullopt);
   size_t seen = 0;
   api::for_each_related_key(now.state, api::related(api::Relation::kUnplacedPod, {node.name}),

@@ -6,6 +6,7 @@
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/search.h"
+#include "controllers/owners.h"
 #include "controllers/pods.h"
 #include "controllers/rows.h"
 #include "controllers/volume/provisioning.h"
@@ -16,10 +17,11 @@ namespace {
 
 // Null unless the claim waits for a replicated volume.
 api::ObjectRef replicated_class_of(const api::State& state, const api::Object& claim) {
-  const std::string_view name = api::skim(claim.text(), {"spec", "storageClassName"});
-  if (claim.deleting() || name.empty() || !api::skim(claim.text(), {"spec", "volumeName"}).empty())
-    return {};
-  api::ObjectRef made_by = state.get(api::kStorageClass, {}, name);
+  if (claim.deleting() || !api::skim(claim.text(), {"spec", "volumeName"}).empty()) return {};
+  json::Tree tree;
+  const std::string_view name = api::storage_class_of(claim.parse(tree));
+  api::ObjectRef made_by =
+      name.empty() ? api::ObjectRef() : state.get(api::kStorageClass, {}, name);
   const bool is_ours =
       made_by && api::skim(made_by->text(), {"provisioner"}) == api::kReplicatedDriver;
   return is_ours ? made_by : api::ObjectRef();
@@ -82,28 +84,47 @@ Result<> provision_replicated(const Now& now,
   return {};
 }
 
+void try_replicated_claim(const Now& now, const api::Key& key, api::Plan& plan) {
+  constexpr size_t kFailuresMax = 64;  // in one plan
+  const api::ObjectRef object = now.state.get(*key.kind, key.ns, key.name);
+  const api::ObjectRef made_by =
+      object ? replicated_class_of(now.state, *object) : api::ObjectRef();
+  if (!made_by || now.state.get(api::kPersistentVolume, {}, provisioned_volume_name(*object)))
+    return;
+  const Parsed claim = parse(object);
+  const Result<> made = provision_replicated(now, claim, parse(made_by).node, plan);
+  if (!made && plan.notes.size() < kFailuresMax)
+    fail_provisioning(claim, made.error().message, plan);
+}
+
+// Many claims take several plans. Such a pass may miss a change behind it, so another one follows.
+void plan_claims_of_class(const Now& now, std::string_view name, api::Plan& plan) {
+  constexpr size_t kClaimsPerPlan = 1024;
+  std::optional<api::Key> unsaved;
+  std::optional<api::Key>& last =
+      now.memories != nullptr
+          ? now.memories->of({&api::kStorageClass, {}, std::string(name)}).last_key
+          : unsaved;
+  const std::optional<api::Key> after = std::exchange(last, std::nullopt);
+  size_t seen = 0;
+  api::for_each_related_key(now.state, api::related(api::Relation::kUnboundClaim, {name}),
+                            after ? &*after : nullptr, [&](const api::Key& key) {
+                              try_replicated_claim(now, key, plan);
+                              if (!plan.calls.empty())
+                                last = after;
+                              else if (++seen == kClaimsPerPlan)
+                                last = key;
+                              return plan.calls.empty() && !last;
+                            });
+  if (last || after) look_again(plan, last ? milliseconds(200) : seconds(30));
+}
+
 // It provisions one claim, since the next one's place depends on it.
 Result<api::Plan> plan_replicated_claims(const Now& now, const api::Key&) {
-  constexpr size_t kFailuresMax = 64;  // in one plan
-  constexpr size_t kClaimsMax = 1024;  // of one class
   api::Plan plan;
-  size_t seen = 0;
-  const auto provision = [&](const api::ObjectRef& object) {
-    const api::ObjectRef made_by = replicated_class_of(now.state, *object);
-    if (made_by && !now.state.get(api::kPersistentVolume, {}, provisioned_volume_name(*object))) {
-      const Parsed claim = parse(object);
-      const Result<> made = provision_replicated(now, claim, parse(made_by).node, plan);
-      if (!made && plan.notes.size() < kFailuresMax)
-        fail_provisioning(claim, made.error().message, plan);
-    }
-    return plan.calls.empty() && ++seen < kClaimsMax;
-  };
   api::for_each(now.state, api::kStorageClass, {}, [&](const api::ObjectRef& each) {
-    if (!plan.calls.empty() || api::skim(each->text(), {"provisioner"}) != api::kReplicatedDriver)
-      return;
-    seen = 0;
-    api::for_each_related(now.state, api::related(api::Relation::kUnboundClaim, {each->name()}),
-                          provision);
+    if (plan.calls.empty() && api::skim(each->text(), {"provisioner"}) == api::kReplicatedDriver)
+      plan_claims_of_class(now, each->name(), plan);
   });
   return plan;
 }

@@ -282,6 +282,11 @@ Result<api::Plan> plan_daemonset(const Now& now, const api::Key& key) {
   return Daemons(now, parse(object)).plan();
 }
 
+// One pass. The Nodes and the revisions would each wake all DaemonSets again.
+void wake_all_daemonsets(const api::State& state, Keys& keys) {
+  keys.insert_group(state, api::related(api::Relation::kAnyDaemonSet));
+}
+
 // Labels and taints decide where daemons run; heartbeats do not.
 void wake_for_node(const News& change, const api::State& state, Keys& keys) {
   if (change.before && change.type != api::ChangeType::kDeleted) {
@@ -293,7 +298,7 @@ void wake_for_node(const News& change, const api::State& state, Keys& keys) {
         json::equal(before["spec"]["taints"], after["spec"]["taints"]))
       return;
   }
-  keys.insert_group(state, api::related(api::Relation::kAnyDaemonSet));
+  wake_all_daemonsets(state, keys);
 }
 
 constexpr Watch kWatches[] = {
@@ -307,7 +312,8 @@ constexpr Watch kWatches[] = {
 
 }  // namespace
 
-const Controller kDaemonSetController{"daemonset-controller", kWatches, plan_daemonset, nullptr,
+const Controller kDaemonSetController{"daemonset-controller", kWatches,
+                                      plan_daemonset,         wake_all_daemonsets,
                                       read_controlled_pods,   true};
 
 }  // namespace coracle::controllers

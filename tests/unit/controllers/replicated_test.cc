@@ -12,7 +12,7 @@
 namespace coracle::controllers {
 namespace {
 
-class ReplicatedTest : public ::testing::Test, Ages, port::Random {
+class ReplicatedTest : public ::testing::Test, Ages, Memories, port::Random {
  protected:
   ReplicatedTest() {
     for (const char* name : {"a", "b", "c"})
@@ -81,19 +81,26 @@ class ReplicatedTest : public ::testing::Test, Ages, port::Random {
   testing::Cluster cluster{Wall{1'700'000'000'000'000'000}};
   std::string events;
 
- private:
-  void run(const Controller& controller, const api::Key& key) {
+  // Returns whether the plan asks for another one.
+  bool run(const Controller& controller, const api::Key& key) {
     const Census census = testing::census_of(cluster);
     Now now{cluster, cluster.now, *this, census, ""};
     now.random = this;
+    now.memories = this;
     const api::Plan plan = controller.plan(now, key).value();
     for (const api::Call& call : plan.calls)
       static_cast<void>(cluster.apply(call));
     for (const api::Note& note : plan.notes)
       events += note.message + "\n";
+    return plan.again_after.has_value();
   }
+
+ private:
+  Memory& of(const api::Key& key) override { return memories_[key]; }
   Duration since_change(const api::Object&) const override { return {}; }
   void fill(char* out, size_t bytes) override { std::fill_n(out, bytes, 'r'); }
+
+  std::map<api::Key, Memory> memories_;
 };
 
 TEST_F(ReplicatedTest, AClaimStaysPendingWithTheReason) {
@@ -111,6 +118,17 @@ TEST_F(ReplicatedTest, AClaimStaysPendingWithTheReason) {
   settle();
   EXPECT_EQ(record().replicas[1].node, "c");
   EXPECT_FALSE(volume("huge") || volume("shared"));
+}
+
+TEST_F(ReplicatedTest, ManyImpossibleClaimsDoNotHoldUpAnother) {
+  for (int i = 0; i < 1500; ++i)
+    put(join({"persistentvolumeclaim a/c", std::to_string(i), " class=replicated size=8Ei"}));
+  put("persistentvolumeclaim d/data class=replicated "
+      "annotations=volume.kubernetes.io/storage-provisioner:replicated.coracle.io");
+  EXPECT_TRUE(run(kReplicatedProvisioner, {}));
+  EXPECT_FALSE(volume());
+  EXPECT_TRUE(run(kReplicatedProvisioner, {}));
+  EXPECT_TRUE(volume());
 }
 
 TEST_F(ReplicatedTest, VolumesGetPortsOfTheirOwnAndSpread) {
