@@ -30,6 +30,7 @@ class IndexWait final : public Pending, port::Alarm {
 
 // A node may read what its Pods refer to. Its heartbeats need no index.
 bool may_use_index(const Request& request) {
+  if (request.target == Target::kUsage) return request.resource == "pods";
   if (request.kind == nullptr || request.kind == &api::kLease || request.kind == &api::kNode)
     return false;
   if (!request.user.node().empty()) return true;

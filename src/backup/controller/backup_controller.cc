@@ -153,6 +153,8 @@ Result<> BackupController::add_request(uint64_t token, const std::vector<std::st
   } else if (words.size() > 1) {
     requests_.add_backup(token, {words.begin() + 1, words.end()});
   } else {
+    if (!context_.store.is_indexed())
+      return fail(Code::kUnavailable, "the server has only just started; try again in a moment");
     std::set<std::string> all{std::string(kStateSeries)};
     for (ScheduledClaim& claim : labelled_claims(context_.store, {}))
       all.insert(std::move(claim.series));
