@@ -126,7 +126,7 @@ class Trial:
         elif deletion == "definition":
             self.cluster.request("DELETE", DEFINITION)
             self.await_absence(DEFINITION)
-        else:
+        elif deletion != "collector":
             owner = self.kinds[self.population.fixtures[0][0]].url + "/owner"
             self.cluster.request("DELETE", f"{owner}?propagationPolicy={deletion}")
             self.await_absence(owner)
@@ -169,10 +169,13 @@ class Trial:
         time.sleep(4 * seconds)
         return self.metric("etcd_server_proposals_committed_total") - before < 100 * seconds
 
-    def metric(self, name):
-        """The sum of its series."""
+    def series(self, name):
         with self.cluster.not_counted():
-            return sum(map(int, re.findall(f"^{name}(?:{{.*}})? (\\d+)", self.cluster.request("GET", "/metrics").text, re.M)))
+            return [int(value) for value in re.findall(f"^{name}(?:{{.*}})? (\\d+)", self.cluster.request("GET", "/metrics").text, re.M)]
+
+    def metric(self, name):
+        (value,) = self.series(name)
+        return value
 
     def phase(self, name, action):
         self.cluster.step = name
@@ -190,13 +193,15 @@ class Trial:
             if seconds > TURN_SECONDS_MAX:
                 raise Failed(f"in the {name}, the {daemon.role} took {seconds:.1f} s for one turn, as for an election ({busiest})")
         work = ", ".join(f"{role} {cost.work // 1_000_000}" for (phase, role), cost in self.costs.items() if phase == name)
-        counts = ", ".join(f"{self.metric(metric)} {what}" for what, metric in PROGRESS_METRICS.items())
+        counts = ", ".join(f"{sum(self.series(metric))} {what}" for what, metric in PROGRESS_METRICS.items())
         print(f"  {name}: {time.monotonic() - began:.1f} s; millions of work: {work}; so far {counts}",
               file=self.cluster.progress, flush=True)
         return result
 
     def comparable_phases(self):
         """What controllers could not create while memory was short, they create after the restart."""
+        if self.population.deletion == "collector":  # It begins at a fixed time, in whichever phase.
+            return [("creation", "restart", "deletion")]
         if self.was_short_of_memory or self.population.has_overlapping_phases():
             return [("creation", "restart"), ("deletion",)]
         return [("creation",), ("restart",), ("deletion",)]

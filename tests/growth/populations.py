@@ -17,7 +17,7 @@ MARK = {"many": "yes"}
 class Population:
     members: list  # pairs of a kind and a body; each number gets one object of each
     fixtures: list = dataclasses.field(default_factory=list)  # likewise, but created once, before the members
-    deletion: str = "namespace"  # or "collection", or the propagationPolicy with which the first fixture is deleted
+    deletion: str = "namespace"  # or "collection", "collector" (by itself), or the propagationPolicy for the first fixture
 
     def has_overlapping_phases(self):
         """A node that has fallen behind pauses before it lists its Pods again, and may catch up only after the restart."""
@@ -159,7 +159,7 @@ RELATIONS = {
 
     "bound Pods that the agent rejects": Population([pod_on("h2", containers=TOO_LARGE)]),
     "bound Pods that the server's node rejects": Population([pod_on("h1", containers=TOO_LARGE)]),
-    "bound Pods of a node that does not exist": Population([pod_on(NOWHERE)]),
+    "bound Pods of a node that does not exist": Population([pod_on(NOWHERE)], deletion="collector"),
     "bound Pods of a node that is down": Population([pod_on("down", OWN)], [named("Node", "down")]),
     "bound Pods, each on its own node": Population([member("Node"), pod_on("n%n")]),
     "bound Pods of a DaemonSet, on many nodes": Population([member("Node", labels={"kubernetes.io/hostname": NOWHERE})],
