@@ -32,7 +32,10 @@ tools/tidy.py "$build" > build/tidy.log 2>&1 &  # takes longest
 tidy_pid=$!
 check floors tools/floors.py
 check boards tools/boards.py
-for linter in exempt shellcheck flake8 mypy eslint tsc assertions tidy; do check "lint: $linter" tools/lint.sh $linter; done
+linters=(exempt shellcheck flake8 mypy assertions tidy)
+tools/node_tools.sh
+if [ $? = 2 ]; then count_missing "needs Node.js 26" 2; else linters+=(eslint tsc); fi
+for linter in "${linters[@]}"; do check "lint: $linter" tools/lint.sh "$linter"; done
 check format format
 check tidy tidy $tidy_pid
 close_report check

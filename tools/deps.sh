@@ -14,7 +14,6 @@ clang-14 clang-format-14 clang-tidy-14 libclang-rt-14-dev libssl-dev shellcheck 
 fi
 if [ "${1:-}" = --tests ]; then
   packages="$packages python3-grpcio python3-protobuf python3-yaml zsh fish mandoc groff-base musl-tools"
-  command -v node > /dev/null || packages="$packages nodejs npm"
 fi
 [ "${1:-}" != --only ] || packages=$(shift; echo "$*")
 missing=""
@@ -48,5 +47,5 @@ install_missing() {
 [ "${1:-}" = --tests ] || exec tools/clients.sh kubectl
 tools/clients.sh
 tools/client_node.sh > /dev/null
-tools/node_tools.sh
+tools/node_tools.sh || [ $? = 2 ]  # Without Node.js 26, what needs it is skipped.
 [ "$(id -u)" != 0 ] || tools/image_tools.sh peers cni wireguard

@@ -29,7 +29,8 @@ check_mypy() {
   scripts py python3 | grep ^tools/ | xargs /usr/bin/mypy --strict --follow-imports=silent --no-error-summary --cache-dir build/mypy
 }
 check_eslint() {
-  tools/node_tools.sh && grep -E '\.[cm]?js$' <<< "$checked" | xargs build/node-tools/node_modules/.bin/eslint --no-eslintrc -c tools/eslint.yaml
+  tools/node_tools.sh && grep -E '\.[cm]?js$' <<< "$checked" |
+    NODE_PATH=$PWD/build/node-tools/node_modules xargs build/node-tools/node_modules/.bin/eslint -c tools/eslint.config.cjs
 }
 check_tsc() {
   tools/node_tools.sh && grep '^src/.*\.js$' <<< "$checked" | xargs build/node-tools/node_modules/.bin/tsc --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2022

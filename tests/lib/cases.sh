@@ -19,11 +19,11 @@ missing_tool() {
   local tool
   for tool in $(sed -n '/^# needs: spare time/d; s/^# needs: //p' "$1" | xargs); do
     case $tool in
-      client-node) [ -n "${CLIENT_NODE:-}" ] || { echo "Node.js and the npm package @kubernetes/client-node"; return 0; } ;;
+      client-node) [ -n "${CLIENT_NODE:-}" ] || { echo "Node.js 26 and the npm package @kubernetes/client-node"; return 0; } ;;
       kubectl-1.20) [ -x "$TOP/build/clients/$tool" ] || { echo "Debian 12's kubectl (tools/clients.sh fetches it)"; return 0; } ;;
       cni-plugins) [ -e "$TOP/build/image-tools/cni.complete" ] || { echo "CNI plugins (tools/image_tools.sh cni)"; return 0; } ;;
       wireguard) [ -e "$TOP/build/image-tools/wireguard.complete" ] || { echo "wireguard-go and wg (tools/image_tools.sh wireguard)"; return 0; } ;;
-      oidc-provider) [ -e "$TOP/build/oidc-provider/complete" ] || { echo "Node.js and the npm package oidc-provider"; return 0; } ;;
+      oidc-provider) [ -e "$TOP/build/oidc-provider/complete" ] || { echo "Node.js 26 and the npm package oidc-provider"; return 0; } ;;
       trixie-containerd) [ -x "$TOP/build/containerd-13/usr/bin/containerd" ] || { echo "Debian 13's containerd"; return 0; } ;;
       real-rauc) [ -x "$TOP/build/rauc/usr/bin/rauc" ] || { echo "Debian 12's RAUC"; return 0; } ;;
       go-tls-server) [ -x "$TOP/build/go/tls-server" ] || { echo "Debian 12's Go"; return 0; } ;;
