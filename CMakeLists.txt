@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Rooms are found by glob: a new file needs no line here. A room links only the floors below it, so an
 # include that goes up a floor fails at link time in `make check` as well as in tools/floors.py.
-cmake_minimum_required(VERSION 3.18...3.25)
+# The project is developed with GCC 16 and CMake 4.4. The lower limits are those of the toolchains that build device images.
+cmake_minimum_required(VERSION 3.20...4.4)
 project(coracle VERSION 0.2.0 LANGUAGES C CXX)
 
 option(CORACLE_TESTS "build the tests" ON)
@@ -12,9 +13,10 @@ option(CORACLE_STATIC_CXX_RUNTIME "link the used parts of libstdc++ and libgcc i
 option(CORACLE_WERROR "warnings are errors; off for compilers that nobody here has tried" ON)
 include(tools/cmake/release.cmake)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are none, and the scan would preprocess each file once more.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)

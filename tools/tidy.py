@@ -21,7 +21,7 @@ from cpp_names import declared_names, private_names
 FOLDER = "build/tidy"
 UNITS = 2  # one a core of the smallest machine that builds this
 # The build's own options are for g++, and clang rejects some of them.
-FLAGS = ["-std=c++20", "-Wall", "-Wextra", "-Wpedantic", "-Wconversion", "-fno-exceptions", "-fno-rtti", "-D_FILE_OFFSET_BITS=64", "-D_GNU_SOURCE",
+FLAGS = ["-std=c++2b", "-Wall", "-Wextra", "-Wpedantic", "-Wconversion", "-fno-exceptions", "-fno-rtti", "-D_FILE_OFFSET_BITS=64", "-D_GNU_SOURCE",
          '-DCORACLE_VERSION="-"', '-DCORACLE_COMMIT="-"', '-DCORACLE_COMMIT_DATE="-"', "-Isrc", "-I."]
 # Apart from the advice on padding, these are for platforms and libraries that Coracle does not use. They take a quarter of the time.
 UNUSED_CHECKERS = ["optin.performance.Padding", "osx.*", "optin.osx.*", "optin.mpi.*", "fuchsia.*", "webkit.*", "nullability.*",

@@ -16,7 +16,7 @@ import cpp_names  # noqa: E402
 import unity  # noqa: E402
 
 FOLDER = "build/tidy"
-FLAGS = ["-std=c++20", "-fno-exceptions", "-fno-rtti", "-Isrc", "-I."]
+FLAGS = ["-std=c++2b", "-fno-exceptions", "-fno-rtti", "-Isrc", "-I."]
 ENTRY_POINT = re.compile(r"(?<=int )(main|LLVMFuzzerTestOneInput|LLVMFuzzerInitialize)(?=\()")
 
 

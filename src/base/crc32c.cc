@@ -29,7 +29,7 @@ CrcTables make_crc_tables() {
 [[gnu::always_inline]] inline uint64_t little_endian_at(const char* at) {
   uint64_t word = 0;
   std::memcpy(&word, at, sizeof word);
-  return std::endian::native == std::endian::little ? word : __builtin_bswap64(word);
+  return std::endian::native == std::endian::little ? word : std::byteswap(word);
 }
 
 }  // namespace

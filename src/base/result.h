@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Result<T>: a value or an Error. Only the part of std::expected's interface that g++ 12 could
-// alias later.
+// Result<T>: a value or an Error. It has a part of std::expected's interface, but keeps the Error
+// on the heap, so that a Result stays small.
 //
 // Three classes of error, never mixed: operating errors and user errors travel in a Result;
 // programmer errors are ASSERTs. An Error's Code maps 1:1 to a Kubernetes Status reason and HTTP
@@ -81,8 +81,12 @@ template <class T = Nothing>
 class [[nodiscard]] Result {
  public:
   Result() requires std::is_same_v<T, Nothing> : value_() {}
-  Result(T value) : value_(std::move(value)) {}                // NOLINT: implicit by design
-  Result(BoxedError boxed) : error_(not_null(boxed.error)) {}  // NOLINT: implicit by design
+  Result(T value) : value_(std::move(value)) {}               // NOLINT: implicit by design
+  Result(BoxedError boxed) : error_(not_null(boxed.error)) {  // NOLINT: implicit by design
+    // GCC keeps a small value in registers, and would warn that TRY reads it uninitialized.
+    if constexpr (!std::is_empty_v<T> && sizeof(T) <= 16)
+      __builtin_memset(static_cast<void*>(&value_), 0, sizeof(T));
+  }
   Result(Error&& error) : Result(BoxedError{box_error(std::move(error))}) {}  // NOLINT: likewise
   Result(const Error& error) : Result(BoxedError{box_error(error)}) {}        // NOLINT: likewise
 
@@ -154,7 +158,7 @@ class [[nodiscard]] Result {
 
   // Compilers and analyzers would otherwise see a path on which a failed Result has a value.
   static Error* not_null(Error* error) {
-    if (error == nullptr) __builtin_unreachable();
+    if (error == nullptr) std::unreachable();
     return error;
   }
 

@@ -18,7 +18,7 @@ constexpr uint64_t in_each_byte(uint8_t byte) {
 inline uint64_t load_word(const char* from) {
   uint64_t word = 0;
   std::memcpy(&word, from, sizeof word);
-  return std::endian::native == std::endian::little ? word : __builtin_bswap64(word);
+  return std::endian::native == std::endian::little ? word : std::byteswap(word);
 }
 
 // Control characters, quotes and backslashes.

@@ -35,7 +35,7 @@ results=$TOP/build/test-chaos
 mkdir -p "$results"
 for source in cluster/shifted_clock field/slow_sync; do
   library=$results/${source#*/}.so
-  [ "$library" -nt "$TOP/tests/$source.cc" ] || g++ -std=c++20 -O1 -shared -fPIC -o "$library" "$TOP/tests/$source.cc"
+  [ "$library" -nt "$TOP/tests/$source.cc" ] || g++ -std=c++23 -O1 -shared -fPIC -o "$library" "$TOP/tests/$source.cc"
 done
 
 run_seed() {  # run_seed SEED OPTIONS...

@@ -8,7 +8,7 @@ begin_suite conformance "$(python3 "$TOP/tests/conformance/run.py" --count "${@:
 
 "$TOP/tools/demo_image.sh" "$WORK/demo.tar"
 # Nobody looks up names beyond DNS and /etc/hosts, which the static library can do alone, whatever ld fears.
-g++ -std=c++20 -Os -static -s -o "$WORK/serve" "$TOP/tests/conformance/serve.cc" -lresolv 2> "$WORK/serve.log" || { cat "$WORK/serve.log"; exit 1; }
+g++ -std=c++23 -Os -static -s -o "$WORK/serve" "$TOP/tests/conformance/serve.cc" -lresolv 2> "$WORK/serve.log" || { cat "$WORK/serve.log"; exit 1; }
 python3 "$TOP/tests/conformance/images.py" "$WORK/demo.tar" "$WORK/serve" "$WORK/images.tar"
 start_server
 "$CORACLE" image load "$WORK/images.tar" --data-dir "$WORK/data" --run-dir "$WORK/run" > "$WORK/image.log"

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Coracle's libraries for musl, from the source packages that tools/musl.sh unpacks into SOURCES. Only the parts that Coracle
 # uses are compiled.
-cmake_minimum_required(VERSION 3.18...3.25)
+cmake_minimum_required(VERSION 3.20...4.4)
 project(musl_libraries LANGUAGES C)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 add_compile_options(-O0 -g0 -w -fno-sanitize=undefined)

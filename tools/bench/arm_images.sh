@@ -40,7 +40,7 @@ END
 mkdir -p "$out"
 tools/boot/deps.sh qemu-system-arm
 [ "$out/counter.so" -nt tools/bench/arm_counter.cc ] ||
-  g++ -std=c++20 -O2 -Wall -Wextra -shared -fPIC tools/bench/arm_counter.cc -o "$out/counter.so"
+  g++ -std=c++23 -O2 -Wall -Wextra -shared -fPIC tools/bench/arm_counter.cc -o "$out/counter.so"
 for name in ${builds:-current released}; do
   export PROGRAMS=${trees[$name]}/build/armhf
   [ -n "${BENCH_NO_BUILD:-}" ] || "${trees[$name]}/tools/cross.sh" armhf coracle coracle-shim

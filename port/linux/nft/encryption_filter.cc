@@ -40,12 +40,12 @@ void add_encryption_rules(NftBatch& batch,
                           const Cidr& own) {
   const auto rule = [&](const NftChain& chain) { return NftRuleText(batch, chain.name); };
   const auto add = [&](const NftRuleText& text) { batch.add_rule(text.get()); };
-  const auto from_outside = [&](NftRuleText&& text) -> NftRuleText& {
+  const auto from_outside = [&](NftRuleText text) {
     for (const Cidr& range : cluster)
       text.source_address().not_in(range);
     return text;
   };
-  const auto to_outside = [&](NftRuleText&& text) -> NftRuleText& {
+  const auto to_outside = [&](NftRuleText text) {
     for (const Cidr& range : cluster)
       text.if_destination_not_in(range);
     return text;

@@ -67,13 +67,7 @@ struct Finding {
 
 class Aggregation::Remote final : Listener {
  public:
-  Remote(Aggregation& owner, api::ObjectRef service) : owner_(owner), service_(std::move(service)) {
-    json::Tree tree;
-    const json::Node spec = service_->parse(tree)["spec"];
-    shown.group = std::string(spec["group"].string());
-    shown.version = std::string(spec["version"].string());
-    shown.current = false;
-  }
+  Remote(Aggregation& owner, api::ObjectRef service);
   ~Remote();
 
   bool is_of(std::string_view name) const { return service_->name() == name; }
@@ -112,6 +106,16 @@ class Aggregation::Remote::Note final : public Exchange {
  private:
   Remote& owner_;
 };
+
+Aggregation::Remote::Remote(Aggregation& owner, api::ObjectRef service)
+    : owner_(owner),
+      service_(std::move(service)) {
+  json::Tree tree;
+  const json::Node spec = service_->parse(tree)["spec"];
+  shown.group = std::string(spec["group"].string());
+  shown.version = std::string(spec["version"].string());
+  shown.current = false;
+}
 
 Aggregation::Remote::~Remote() {
   if (note_ && note_->waiting) owner_.store_.forget(*note_);

@@ -25,10 +25,7 @@ constexpr size_t kWarningsMax = 32;
 
 class Sweep final : public Stream {
  public:
-  Sweep(Parts& parts, Exchange& exchange, Selection selection)
-      : parts_(parts),
-        exchange_(exchange),
-        selection_(std::move(selection)) {}
+  Sweep(Parts& parts, Exchange& exchange, Selection selection);
   ~Sweep() override;
 
   void go();
@@ -70,6 +67,11 @@ class Sweep::One final : public Exchange {
  private:
   Sweep& sweep_;
 };
+
+Sweep::Sweep(Parts& parts, Exchange& exchange, Selection selection)
+    : parts_(parts),
+      exchange_(exchange),
+      selection_(std::move(selection)) {}
 
 Sweep::~Sweep() {
   for (const std::unique_ptr<One>& one : in_flight_) {

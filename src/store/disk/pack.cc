@@ -166,7 +166,7 @@ constexpr Word load(const char* from, std::index_sequence<kAt...>) {
   return (... | (Word{static_cast<uint8_t>(from[kAt])} << (8 * kAt)));
 }
 void store_big_endian(char* to, uint64_t word) {
-  if (std::endian::native == std::endian::little) word = __builtin_bswap64(word);
+  if (std::endian::native == std::endian::little) word = std::byteswap(word);
   std::memcpy(to, &word, sizeof word);
 }
 constexpr uint32_t four_at(const char* from) {
@@ -304,7 +304,7 @@ class Reader {
  private:
   uint64_t next_word() const {
     if (taken_ + 8 <= bytes_.size())
-      return __builtin_bswap64(load<uint64_t>(&bytes_[taken_], std::make_index_sequence<8>()));
+      return std::byteswap(load<uint64_t>(&bytes_[taken_], std::make_index_sequence<8>()));
     uint64_t word = 0;
     for (size_t at = taken_; at < bytes_.size(); ++at)
       word |= uint64_t{static_cast<uint8_t>(bytes_[at])} << (56 - 8 * (at - taken_));

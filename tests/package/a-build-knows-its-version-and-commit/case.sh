@@ -9,7 +9,7 @@ cp "$TOP"/{.gitattributes,tools/cmake/release.cmake} .
 echo '$Format:%H %ct$' > .git-archive-commit
 [ ! -e "$TOP/.git" ] || cmp .git-archive-commit "$TOP/.git-archive-commit"
 cat > CMakeLists.txt << 'END'
-cmake_minimum_required(VERSION 3.18)
+cmake_minimum_required(VERSION 3.20...4.4)
 project(coracle VERSION 7.8.9 LANGUAGES NONE)
 include(release.cmake)
 file(WRITE ${PROJECT_BINARY_DIR}/result "${release_version} ${release_commit} ${release_date}")

@@ -4,7 +4,7 @@
 mkdir -p "$WORK"/prefix/{include/mbedtls,lib}
 cd "$WORK" || exit
 cat > CMakeLists.txt << END
-cmake_minimum_required(VERSION 3.18)
+cmake_minimum_required(VERSION 3.20...4.4)
 project(trial LANGUAGES NONE)
 include("$TOP/tools/cmake/mbedtls.cmake")
 END
