@@ -16,7 +16,7 @@ if [ ! -d "$tree" ]; then
 fi
 [ "${1:-}" != --source ] || exec echo "$tree"
 "$top/tools/deps.sh" --only libcjson-dev >&2  # which only the releases need
-build=$tree/build/release options=()
+build=$tree/build/release options=(-DCMAKE_C_COMPILER=gcc-12 -DCMAKE_CXX_COMPILER=g++-12)  # Their warnings are errors with later ones.
 [ -z "${QUICK_BUILD:-}" ] || build=$tree/build/quick options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_COMPILER=clang++-14 -DCMAKE_CXX_FLAGS=-w)
 cmake -S "$tree" -B "$build" -G Ninja "${options[@]}" > "$tree.configure.log"
 nice ninja -C "$build" coracle coracle-shim >&2
