@@ -84,8 +84,9 @@ class [[nodiscard]] Result {
   Result(T value) : value_(std::move(value)) {}               // NOLINT: implicit by design
   Result(BoxedError boxed) : error_(not_null(boxed.error)) {  // NOLINT: implicit by design
     // GCC keeps a small value in registers, and would warn that TRY reads it uninitialized.
-    if constexpr (!std::is_empty_v<T> && sizeof(T) <= 16)
-      __builtin_memset(static_cast<void*>(&value_), 0, sizeof(T));
+    constexpr size_t kBytes = sizeof(T);  // NOLINT(bugprone-sizeof-expression): T may be a pointer
+    if constexpr (!std::is_empty_v<T> && kBytes <= 16)
+      __builtin_memset(static_cast<void*>(&value_), 0, kBytes);
   }
   Result(Error&& error) : Result(BoxedError{box_error(std::move(error))}) {}  // NOLINT: likewise
   Result(const Error& error) : Result(BoxedError{box_error(error)}) {}        // NOLINT: likewise

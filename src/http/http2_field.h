@@ -2,6 +2,7 @@
 // Conversions to and from the byte ranges of nghttp2.
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 #include <nghttp2/nghttp2.h>

@@ -3,6 +3,7 @@
 // slash get that path in front (apimachinery pkg/util/proxy Transport). A page in pieces is fine.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
