@@ -252,6 +252,7 @@ void ReplicatedStore::on_turn_end() {
     requests_.release_reads();
     inbox_.take_early();
   }
+  notices_.maintain_after_heartbeat();
   stop_if_damaged();
   if (!status_.has_failed()) {
     requests_.propose_batch();

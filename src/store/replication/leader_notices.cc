@@ -82,10 +82,17 @@ void LeaderNotices::report_damaged_rows() {
 }
 
 bool LeaderNotices::vouch(std::string_view node) {
+  is_maintenance_due_ = true;
+  status_.schedule_turn();
+  return tell_leader({Word::About::kNodeAlive, node});
+}
+
+// An idle store has no timer for this. It can take megabytes, so it is not a part of the request.
+void LeaderNotices::maintain_after_heartbeat() {
+  if (!std::exchange(is_maintenance_due_, false)) return;
   check_database();
   storage_.state().trim_history();
   report_damaged_rows();
-  return tell_leader({Word::About::kNodeAlive, node});
 }
 
 Result<> LeaderNotices::renew_key() {

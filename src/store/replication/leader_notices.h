@@ -17,6 +17,7 @@ class LeaderNotices final : public Vault::Owner {
   void report_full_disk();  // at least once for each heartbeat of the leader
   void check_database();    // its next slice, if one is due
   bool vouch(std::string_view node);
+  void maintain_after_heartbeat();  // at the end of each turn
 
  private:
   bool tell_leader(const Word& word);
@@ -33,6 +34,7 @@ class LeaderNotices final : public Vault::Owner {
   SecretsEncryption& keys_;
 
   Mono next_scrub_;
+  bool is_maintenance_due_ = false;
 };
 
 }  // namespace coracle::store

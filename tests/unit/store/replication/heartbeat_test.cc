@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
+#include "tests/unit/store/bench.h"
 
 namespace coracle::store {
 namespace {
@@ -28,6 +29,20 @@ TEST(Heartbeat, WaitsIfOnlyItsTimesAreNew) {
       api::kPod, R"({"kind":"Pod","apiVersion":"v1","metadata":{"name":"a","namespace":"d"}})", 1);
   EXPECT_TRUE(may_wait(api::kPod, pod, R"({"waiting":{"reason":"CrashLoopBackOff"}})"));
   EXPECT_FALSE(may_wait(api::kPod, pod, R"({"waiting":{"reason":"ContainerCreating"}})"));
+}
+
+// Compacting the history takes megabytes, for which the heartbeat's request is not charged.
+TEST(Heartbeat, TrimsTheHistoryOnlyAfterItsRequest) {
+  Bench bench;
+  ASSERT_TRUE(bench.open());
+  for (int i = 0; i < 30; ++i)
+    ASSERT_NE(bench.put("large-" + std::to_string(i), std::string(50'000, 'x')), 0u);
+  bench.world.run_for(minutes(11));
+  const size_t before = bench.store->figures().memory_bytes;
+  ASSERT_TRUE(bench.store->vouch("n"));
+  EXPECT_EQ(bench.store->figures().memory_bytes, before);
+  bench.world.run_for(milliseconds(1));
+  EXPECT_LT(bench.store->figures().memory_bytes, before / 2);
 }
 
 }  // namespace
