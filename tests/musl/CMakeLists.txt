@@ -3,6 +3,7 @@
 # uses are compiled.
 cmake_minimum_required(VERSION 3.20...4.4)
 project(musl_libraries LANGUAGES C)
+set(CMAKE_POLICY_VERSION_MINIMUM 3.5)  # libyaml names an older version, which CMake 4 refuses.
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 add_compile_options(-O0 -g0 -w -fno-sanitize=undefined)
 
@@ -28,7 +29,7 @@ install(FILES ${SOURCES}/sqlite3/sqlite3.h DESTINATION include)
 library(z zlib zlib/adler32.c zlib/crc32.c zlib/deflate.c zlib/inf*.c zlib/trees.c zlib/zutil.c zlib/*compr*.c)
 install(FILES ${SOURCES}/zlib/zlib.h ${SOURCES}/zlib/zconf.h DESTINATION include)
 
-library(zstd libzstd libzstd/lib/common/*.c libzstd/lib/decompress/*.c)
+library(zstd libzstd libzstd/lib/common/*.c libzstd/lib/compress/*.c libzstd/lib/decompress/*.c)
 target_compile_definitions(zstd PRIVATE ZSTD_DISABLE_ASM ZSTD_NO_INLINE)
 install(FILES ${SOURCES}/libzstd/lib/zstd.h ${SOURCES}/libzstd/lib/zstd_errors.h DESTINATION include)
 
