@@ -79,11 +79,13 @@ eventually_equal 30 2 voters
 start_server 11 --join "$vip" --token "$(laptop token create --role server)"
 eventually_equal 30 3 voters
 
-# The old one had the keys.
+# The old one had the keys. Its revocation also ends its admin.kubeconfig, which the laptop may be using.
+laptop kubeconfig --user operator --group system:masters > own
+cat own > .kube/config
 laptop node revoke "h$serving" --force
 laptop secrets rotate
 laptop certificate rotate-ca
-laptop kubeconfig > renewed
+laptop kubeconfig --user operator --group system:masters > renewed
 cat renewed > .kube/config
 eventually 30 laptop certificate rotate-ca --finish --force
 contains "the rotation" "$(laptop certificate status)" complete
