@@ -121,7 +121,7 @@ include(tools/cmake/mbedtls.cmake)
 set(hot_sources
   src/base/arena.cc src/base/search.cc src/json/extent.cc src/json/scanner.cc src/json/item.cc src/json/tree.cc src/json/write.cc
   src/api/skim.cc src/api/schema/fields.cc src/api/schema/defaults.cc src/api/schema/validation.cc src/api/object.cc src/http/head.cc src/store/disk/pack.cc
-  src/client/cache.cc src/proxy/service_proxy.cc src/proxy/slice_index.cc
+  src/client/cache.cc src/network/node/proxy/service_proxy.cc src/network/node/proxy/slice_index.cc
   src/api/apply/apply.cc src/api/apply/field_set.cc src/api/apply/field_type.cc
   src/base/bytes.cc src/base/packed_set.cc src/base/sort.cc src/json/writer.cc src/store/recent.cc src/api/schema/zero_values.cc src/api/schema/names.cc
   src/api/protobuf/encoder.cc src/api/protobuf/protobuf.cc src/api/protobuf/wire.cc src/api/kinds/client_rules/client_rules.cc)

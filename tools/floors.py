@@ -39,13 +39,13 @@ MAY_INCLUDE = {module: set(allowed.split()) for module, allowed in {
     "backup/repository": "base port json pki node",
     "backup/s3": "base port http pki backup/repository",
     "backup/parts": "base pki store backup/repository backup/s3",
-    "backup/api": "base port json http pki cel api store node config cluster nodeapi/volume/tar_header.h backup/repository backup/s3 "
+    "backup/api": "base port json http pki cel api store node config cluster archive/tar_header.h backup/repository backup/s3 "
                   "backup/parts",
     "backup/node": "base port budget http pki api node cluster nodeapi backup/repository backup/api",
-    "backup/controller": "base port json http api store client streams node config cluster nodeapi/volume/sync_wire.h backup/repository "
+    "backup/controller": "base port json http api store client streams node config cluster storage/handler/sync_wire.h backup/repository "
                          "backup/parts backup/api backup/node",
     "control": "base port port/linux json api store node config cluster backup/controller",
-    "cli": "base port port/linux json http pki api store node config cluster nodeapi/volume/tar_header.h control "
+    "cli": "base port port/linux json http pki api store node config cluster archive/tar_header.h control "
            "backup/api backup/parts backup/controller",
     "daemon": "base port port/linux budget http pki api store client streams peer apiserver controllers scheduler proxy node config cluster "
               "nodeapi backup/node backup/controller control cli",

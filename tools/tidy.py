@@ -36,12 +36,12 @@ FALSE_REPORTS = [
     # It loses track of a unique_ptr in an aggregate, such as the union of TRY.
     ("cplusplus.NewDelete", "src/controllers/summary.cc", "src/controllers/summary.cc"),
     ("cplusplus.NewDeleteLeaks", "src/apiserver/extension/outbound.cc", "src/apiserver/extension/outbound.cc"),
-    ("cplusplus.NewDeleteLeaks", "src/cli/volume/volume_api.cc", "src/cli/volume/volume_api.cc"),
+    ("cplusplus.NewDeleteLeaks", "src/storage/cli/volume_api.cc", "src/storage/cli/volume_api.cc"),
     ("cplusplus.NewDeleteLeaks", "port/sim/disk.cc", "port/sim/disk.cc"),
     # When TRY returns from an initializer, it destroys the variable that was never constructed.
     ("core.UndefinedBinaryOperatorResult", "src/controllers/node_ttl.cc", "src/api/object.h"),
     ("core.UndefinedBinaryOperatorResult", "src/cluster/join/server_join.cc", "src/base/result.h"),
-    ("core.UndefinedBinaryOperatorResult", "src/nodeapi/volume/staging.cc", "src/base/result.h"),
+    ("core.UndefinedBinaryOperatorResult", "src/storage/handler/staging.cc", "src/base/result.h"),
 ]
 
 

@@ -73,7 +73,7 @@ struct UserRecord {
     std::string issuer;  // pin of the CA
     Wall expires;
     bool revoked = false;
-    // See cluster/time/kubeconfig_expiry.h.
+    // See cluster/rotation/kubeconfig_expiry.h.
     Wall issued = {};
     bool undated = false;   // issued while the cluster time was an estimate
     bool extended = false;  // `expires` is later than the certificate's own end

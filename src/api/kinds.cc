@@ -9,7 +9,7 @@
 #include "api/kind.h"
 #include "api/kinds/admissionregistration/admission_policy.h"
 #include "api/kinds/admissionregistration/webhook_configuration.h"
-#include "api/update/update_plan.h"
+#include "api/kinds/update/update_plan.h"
 #include "base/limits.h"
 
 namespace coracle::api {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The fixed ports on which Coracle itself listens. api/network/listeners.h has all of them.
+// The fixed ports on which Coracle itself listens. network/api/listeners.h has all of them.
 #pragma once
 
 #include <cstdint>

@@ -10,9 +10,9 @@
 #include <string_view>
 #include <vector>
 
-#include "api/manifest/applier.h"
 #include "apiserver/node_state.h"
 #include "apiserver/server.h"
+#include "manifests/api/applier.h"
 
 namespace coracle::apiserver {
 

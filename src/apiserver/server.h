@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "api/network/address_pool.h"
-#include "api/network/listeners.h"
 #include "api/pod/pod_logs.h"
 #include "api/pod/pod_streams.h"
 #include "api/usage.h"
 #include "base/result.h"
 #include "http/server.h"
+#include "network/api/listeners.h"
 #include "port/clock.h"
 #include "port/random.h"
 #include "store/store.h"

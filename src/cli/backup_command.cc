@@ -5,15 +5,15 @@
 
 #include <unistd.h>
 
+#include "backup/cli/commands.h"
+#include "backup/restore/restore.h"
+#include "backup/server/backup_stream.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "cli/backup/commands.h"
 #include "cli/cli.h"
 #include "cli/daemon_start.h"
-#include "cli/json_output.h"
-#include "cluster/recovery/restore.h"
+#include "cli/io/json_output.h"
 #include "config/layout.h"
-#include "control/backup_stream.h"
 #include "control/control.h"
 #include "json/tree.h"
 #include "port/linux/disk.h"

@@ -7,14 +7,14 @@
 #include <cstring>
 #include <vector>
 
+#include "backup/cli/backup_source.h"
 #include "base/bytes.h"
-#include "cli/backup/backup_source.h"
 #include "cli/command_table.h"
 #include "cli/daemon_start.h"
 #include "cli/help_text.h"
 #include "cli/remote/command_target.h"
-#include "cli/remote/remote_run.h"
 #include "cli/remote/user_kubeconfig.h"
+#include "cli/remote_run.h"
 #include "config/option_values.h"
 #include "port/linux/disk.h"
 #include "port/linux/machine.h"

@@ -4,8 +4,8 @@
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/command_table.h"
-#include "cli/json_output.h"
-#include "cli/pause.h"
+#include "cli/io/json_output.h"
+#include "cli/io/pause.h"
 #include "control/control.h"
 
 namespace coracle::cli {

@@ -3,7 +3,7 @@
 
 #include "base/bytes.h"
 #include "cli/cli.h"
-#include "cli/json_output.h"
+#include "cli/io/json_output.h"
 #include "port/linux/check/data_disk_check.h"
 
 namespace coracle::cli {

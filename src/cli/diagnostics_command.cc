@@ -8,8 +8,8 @@
 
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cli/io/run_program.h"
 #include "cli/remote/terminal_text.h"
-#include "cli/run_program.h"
 #include "config/option_values.h"
 #include "config/release.h"
 #include "port/host_network.h"

@@ -3,8 +3,8 @@
 // this machine.
 #include "base/bytes.h"
 #include "cli/cli.h"
-#include "cli/json_output.h"
-#include "cli/status_device.h"
+#include "cli/io/json_output.h"
+#include "cli/io/status_device.h"
 #include "control/control.h"
 
 namespace coracle::cli {

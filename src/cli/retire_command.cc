@@ -5,13 +5,13 @@
 #include "api/pod/shared_images.h"
 #include "base/bytes.h"
 #include "cli/cli.h"
-#include "cli/pause.h"
+#include "cli/io/pause.h"
 #include "cli/remote/command_call.h"
 #include "cli/remote/terminal_text.h"
 #include "cli/reset/reset_report.h"
 #include "cli/retire/retirement.h"
-#include "cli/volume/claim.h"
-#include "cluster/join/bootstrap_token.h"
+#include "cluster/tokens/bootstrap_token.h"
+#include "storage/cli/claim.h"
 
 namespace coracle::cli {
 namespace {

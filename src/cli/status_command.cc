@@ -5,13 +5,13 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "cli/api_session.h"
 #include "cli/cli.h"
 #include "cli/data_disk_report.h"
-#include "cli/json_output.h"
-#include "cli/paged_list.h"
-#include "cli/printable.h"
-#include "cli/status_device.h"
+#include "cli/io/json_output.h"
+#include "cli/io/printable.h"
+#include "cli/io/status_device.h"
+#include "cli/remote/api_session.h"
+#include "cli/remote/paged_list.h"
 #include "cli/status_json.h"
 #include "cluster/agent_identity.h"
 #include "cluster/recovery/cluster_reset.h"

@@ -5,15 +5,15 @@
 #include <string_view>
 
 #include "api/kinds/pod/pod_columns.h"
-#include "api/network/vip_annotations.h"
 #include "base/bytes.h"
-#include "cli/api_session.h"
-#include "cli/json_output.h"
-#include "cli/paged_list.h"
-#include "cli/status_device.h"
+#include "cli/io/json_output.h"
+#include "cli/io/status_device.h"
+#include "cli/remote/api_session.h"
+#include "cli/remote/paged_list.h"
 #include "control/agent_status.h"
 #include "control/control.h"
 #include "json/tree.h"
+#include "network/api/vip_annotations.h"
 
 namespace coracle::cli {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "cli/api_session.h"
+#include "cli/remote/api_session.h"
 #include "config/config.h"
 #include "json/tree.h"
 #include "port/linux/machine.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `coracle support-bundle`: the parts are in support/.
 #include "base/bytes.h"
-#include "cli/archive_file.h"
 #include "cli/cli.h"
+#include "cli/io/archive_file.h"
 #include "cli/support/device_collection.h"
 #include "cli/support/object_collection.h"
 

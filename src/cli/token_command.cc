@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `coracle token`: the Secrets that let devices join, through the API as the administrator.
 #include "base/bytes.h"
-#include "cli/api_session.h"
 #include "cli/cli.h"
-#include "cli/json_output.h"
-#include "cli/paged_list.h"
-#include "cli/status_device.h"
-#include "cluster/join/bootstrap_token.h"
+#include "cli/io/json_output.h"
+#include "cli/io/status_device.h"
+#include "cli/remote/api_session.h"
+#include "cli/remote/paged_list.h"
+#include "cluster/tokens/bootstrap_token.h"
 #include "pki/join_token.h"
 #include "port/linux/machine.h"
 

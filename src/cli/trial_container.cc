@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "node/machine.h"
+#include "node/host/cgroups.h"
+#include "node/host/machine.h"
 #include "node/runtime/bundle.h"
-#include "node/runtime/cgroups.h"
 #include "port/linux/machine.h"
 #include "port/linux/sandbox/sandbox.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/bytes.h"
 #include "cli/cli.h"
-#include "cli/run_program.h"
+#include "cli/io/run_program.h"
 #include "cli/ui/page_server.h"
 #include "config/environment.h"
 

@@ -2,7 +2,7 @@
 // `coracle version`.
 #include "base/bytes.h"
 #include "cli/cli.h"
-#include "cli/json_output.h"
+#include "cli/io/json_output.h"
 #include "config/release.h"
 #include "json/tree.h"
 #include "pki/library.h"

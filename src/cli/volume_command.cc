@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `coracle volume`: checks the usage, and opens what the subcommands in volume/ work on.
-#include "cli/backup/commands.h"
+#include "backup/cli/commands.h"
 #include "cli/cli.h"
 #include "cli/command_table.h"
-#include "cli/printable.h"
-#include "cli/status_device.h"
-#include "cli/volume/archive_upload.h"
-#include "cli/volume/commands.h"
+#include "cli/io/printable.h"
+#include "cli/io/status_device.h"
 #include "port/linux/disk.h"
+#include "storage/cli/archive_upload.h"
+#include "storage/cli/commands.h"
 
 namespace coracle::cli {
 namespace {

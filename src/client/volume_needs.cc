@@ -2,8 +2,8 @@
 #include "client/volume_needs.h"
 
 #include "api/skim.h"
-#include "api/storage/csi.h"
-#include "api/storage/replication.h"
+#include "storage/api/csi.h"
+#include "storage/api/replication.h"
 
 namespace coracle::client {
 namespace {

@@ -5,14 +5,14 @@
 #include <optional>
 
 #include "api/kind.h"
-#include "api/network/added_pod_ranges.h"
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/log.h"
 #include "client/memory.h"
 #include "cluster/damaged_file.h"
-#include "cluster/recovery/node_cache.h"
+#include "cluster/node_cache.h"
 #include "config/ip6_defaults.h"
+#include "network/api/added_pod_ranges.h"
 #include "port/may_exist.h"
 
 namespace coracle::cluster {

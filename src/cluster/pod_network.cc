@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "api/kind.h"
-#include "api/network/added_pod_ranges.h"
 #include "api/pod_cidrs.h"
+#include "network/api/added_pod_ranges.h"
 
 namespace coracle::cluster {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "config/config.h"
-#include "node/options.h"
+#include "node/host/options.h"
 
 namespace coracle {
 

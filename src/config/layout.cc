@@ -10,9 +10,9 @@
 #include "base/log.h"
 #include "base/sort.h"
 #include "config/device_settings.h"
+#include "network/api/overlap.h"
+#include "node/api/pressure.h"
 #include "node/cri/runtime_choice.h"
-#include "node/eviction/pressure.h"
-#include "node/network/overlap.h"
 
 namespace coracle {
 

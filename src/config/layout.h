@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "api/network/listeners.h"
 #include "base/ip.h"
 #include "base/result.h"
 #include "config/config.h"
 #include "config/node_address.h"
+#include "network/api/listeners.h"
 #include "port/disk.h"
 #include "port/links.h"
 

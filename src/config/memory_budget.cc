@@ -4,7 +4,7 @@
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "budget/budget.h"
-#include "node/memory_limit.h"
+#include "node/host/memory_limit.h"
 
 namespace coracle {
 namespace {

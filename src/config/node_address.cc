@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "config/modem.h"
-#include "node/runtime/links.h"
+#include "network/api/links.h"
 #include "port/save.h"
 
 namespace coracle {

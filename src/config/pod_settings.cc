@@ -5,8 +5,8 @@
 
 #include "api/quantity.h"
 #include "base/bytes.h"
-#include "node/machine.h"
-#include "node/runtime/sysctls.h"
+#include "node/api/sysctls.h"
+#include "node/host/machine.h"
 
 namespace coracle {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "base/result.h"
 #include "config/config.h"
-#include "node/options.h"
+#include "node/host/options.h"
 #include "port/disk.h"
 
 namespace coracle {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "control/agent_status.h"
 
-#include "api/network/vip_annotations.h"
 #include "base/bytes.h"
 #include "cluster/agent_identity.h"
 #include "cluster/instance_book.h"
 #include "json/tree.h"
+#include "network/api/vip_annotations.h"
 
 namespace coracle::control {
 

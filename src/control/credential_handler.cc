@@ -7,9 +7,9 @@
 #include "api/credential_records.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "cluster/join/bootstrap_token.h"
 #include "cluster/node_identity.h"
-#include "cluster/server_records.h"
+#include "cluster/rotation/server_records.h"
+#include "cluster/tokens/bootstrap_token.h"
 #include "control/table.h"
 #include "json/tree.h"
 

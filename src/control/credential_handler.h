@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/ca_rotation.h"
+#include "cluster/rotation/ca_rotation.h"
 #include "control/control.h"
 
 namespace coracle::control {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "control/control.h"
-#include "node/image/node_images.h"
+#include "image/node/node_images.h"
 
 namespace coracle::control {
 

@@ -4,7 +4,7 @@
 #include <csignal>
 
 #include "base/bytes.h"
-#include "cluster/join/bootstrap_token.h"
+#include "cluster/tokens/bootstrap_token.h"
 #include "node/agent.h"
 
 namespace coracle::control {

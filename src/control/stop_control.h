@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "control/control.h"
-#include "node/shutdown.h"
+#include "node/api/shutdown.h"
 
 namespace coracle::node {
 class Agent;

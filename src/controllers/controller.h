@@ -13,11 +13,11 @@
 #include <vector>
 
 #include "api/client.h"
-#include "api/network/listeners.h"
 #include "api/pod/relocation.h"
 #include "base/result.h"
 #include "base/time.h"
 #include "controllers/news.h"
+#include "network/api/listeners.h"
 #include "pki/certificate.h"
 #include "port/random.h"
 

@@ -9,10 +9,10 @@
 #include "backup/node/node_handler.h"
 #include "daemon/platform.h"
 #include "http/server.h"
+#include "image/handler/image_handler.h"
 #include "node/agent.h"
-#include "nodeapi/image_handler.h"
 #include "nodeapi/log_site.h"
-#include "nodeapi/volume/volume_handler.h"
+#include "storage/handler/volume_handler.h"
 
 namespace coracle::daemon {
 

@@ -7,8 +7,8 @@
 
 #include "api/client.h"
 #include "config/layout.h"
+#include "network/node/vip/announcer.h"
 #include "node/agent.h"
-#include "proxy/vip/announcer.h"
 
 namespace coracle::node {
 class Updater;

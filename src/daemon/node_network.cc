@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/node_network.h"
 
-#include "api/network/vip_annotations.h"
 #include "base/bytes.h"
-#include "node/runtime/links.h"
+#include "network/api/links.h"
+#include "network/api/vip_annotations.h"
 #include "port/linux/wireguard/wireguard.h"
 
 namespace coracle::daemon {

@@ -14,16 +14,16 @@
 #include "config/pod_settings.h"
 #include "config/release.h"
 #include "daemon/cri_components.h"
+#include "network/node/links/connman.h"
 #include "node/cri/runtime_choice.h"
-#include "node/csi/csi_volumes.h"
 #include "node/device/devices.h"
-#include "node/network/connman.h"
-#include "node/replication/replicated_volumes.h"
-#include "node/update/updater.h"
 #include "port/linux/block_devices.h"
 #include "port/linux/nfs.h"
 #include "port/linux/plugin_host.h"
 #include "port/linux/sandbox/sandbox.h"
+#include "storage/node/csi/csi_volumes.h"
+#include "storage/node/replication/replicated_volumes.h"
+#include "update/node/updater.h"
 
 namespace coracle::daemon {
 

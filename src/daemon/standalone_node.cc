@@ -3,15 +3,15 @@
 
 #include <algorithm>
 
-#include "api/manifest/manifest_file.h"
 #include "base/blocking.h"
 #include "base/log.h"
-#include "cluster/join/join_addresses.h"
+#include "cluster/join_addresses.h"
 #include "cluster/network_files.h"
-#include "cluster/recovery/node_cache.h"
+#include "cluster/node_cache.h"
 #include "cluster/settings/settings.h"
 #include "config/ip6_defaults.h"
-#include "node/network/network_reconciler.h"
+#include "manifests/api/manifest_file.h"
+#include "network/node/links/network_reconciler.h"
 #include "node/static_pod/static_pods.h"
 
 namespace coracle::daemon {

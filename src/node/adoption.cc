@@ -4,11 +4,11 @@
 #include <algorithm>
 
 #include "api/quarantine/quarantine.h"
+#include "network/api/links.h"
+#include "node/api/static_manifests.h"
 #include "node/disk/record_file.h"
-#include "node/log_links.h"
+#include "node/logs/log_links.h"
 #include "node/pod/pod_actor.h"
-#include "node/runtime/links.h"
-#include "node/static_pod/static_manifests.h"
 
 namespace coracle::node {
 

@@ -9,9 +9,9 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/adoption.h"
-#include "node/device/agent_devices.h"
+#include "node/agent_devices.h"
 #include "node/device/devices.h"
-#include "node/private_directory.h"
+#include "node/disk/private_directory.h"
 
 namespace coracle::node {
 

@@ -2,7 +2,7 @@
 #include "node/node_health.h"
 
 #include "api/pod/failover.h"
-#include "node/registration.h"
+#include "node/status/registration.h"
 #include "node/surroundings.h"
 
 namespace coracle::node {

@@ -5,8 +5,8 @@
 
 #include <string>
 
+#include "node/api/node_problem.h"
 #include "node/disk/disk_monitor.h"
-#include "node/node_problem.h"
 #include "node/pod_table.h"
 
 namespace coracle::node {

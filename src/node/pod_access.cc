@@ -2,10 +2,10 @@
 #include "node/pod_access.h"
 
 #include "base/bytes.h"
-#include "node/log_buffers.h"
+#include "node/api/container_paths.h"
+#include "node/api/status.h"
+#include "node/logs/log_buffers.h"
 #include "node/pod/pod_actor.h"
-#include "node/pod/status.h"
-#include "node/runtime/container_paths.h"
 #include "node/static_pod/static_pods.h"
 
 namespace coracle::node {

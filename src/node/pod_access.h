@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "api/pod/pod_logs.h"
-#include "node/logs.h"
+#include "node/logs/logs.h"
 #include "node/surroundings.h"
 
 namespace coracle::node {

@@ -9,7 +9,7 @@
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/tooth.h"
-#include "node/admission.h"
+#include "node/api/admission.h"
 
 namespace coracle::node {
 

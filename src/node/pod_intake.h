@@ -7,8 +7,8 @@
 #include <optional>
 
 #include "base/packed_set.h"
-#include "node/eviction/evictor.h"
-#include "node/static_pod/static_manifests.h"
+#include "node/api/static_manifests.h"
+#include "node/evictor.h"
 #include "node/surroundings.h"
 
 namespace coracle::node {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "api/client.h"
-#include "node/running_pods.h"
-#include "node/shutdown.h"
+#include "node/api/shutdown.h"
+#include "node/pod/running_pods.h"
 #include "port/clock.h"
 
 namespace coracle::node {

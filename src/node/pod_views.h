@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "api/event_recorder.h"
-#include "node/image/node_images.h"
-#include "node/network/pod_network.h"
+#include "image/node/node_images.h"
+#include "network/api/pod_network.h"
 #include "node/pod_table.h"
-#include "node/registration.h"
+#include "node/status/registration.h"
 
 namespace coracle::node {
 

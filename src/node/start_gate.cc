@@ -5,8 +5,8 @@
 
 #include "base/log.h"
 #include "base/tooth.h"
+#include "node/api/static_manifests.h"
 #include "node/pod/pod_actor.h"
-#include "node/static_pod/static_manifests.h"
 
 namespace coracle::node {
 

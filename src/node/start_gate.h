@@ -6,9 +6,9 @@
 
 #include <memory>
 
-#include "node/pod/record.h"
+#include "node/api/record.h"
+#include "node/pod/running_pods.h"
 #include "node/pod_table.h"
-#include "node/running_pods.h"
 #include "port/clock.h"
 
 namespace coracle::node {

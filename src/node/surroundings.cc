@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/surroundings.h"
 
-#include "node/volume/kept_store.h"
+#include "storage/node/local/kept_store.h"
 
 namespace coracle::node {
 

@@ -2,8 +2,8 @@
 // Reads the CPU and memory usage of the node, and that of its containers from their control groups.
 #pragma once
 
+#include "node/api/usage.h"
 #include "node/surroundings.h"
-#include "node/usage.h"
 
 namespace coracle::node {
 

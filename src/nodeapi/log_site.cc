@@ -6,11 +6,11 @@
 #include "base/limits.h"
 #include "budget/budget.h"
 #include "cluster/status_answer.h"
+#include "image/handler/image_handler.h"
 #include "node/agent.h"
-#include "nodeapi/image_handler.h"
 #include "nodeapi/stats/node_pages.h"
 #include "nodeapi/system_logs.h"
-#include "nodeapi/volume/volume_handler.h"
+#include "storage/handler/volume_handler.h"
 
 namespace coracle::nodeapi {
 

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "nodeapi/transfers.h"
+#include "nodeapi/transfers/transfers.h"
 #include "port/disk.h"
 
 namespace coracle::nodeapi {

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "client/answer.h"
 #include "http/client.h"
-#include "node/usage.h"
+#include "node/api/usage.h"
 
 namespace coracle::nodeapi {
 

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "api/network/static_addresses.h"
 #include "base/bytes.h"
+#include "network/api/static_addresses.h"
 
 namespace coracle::scheduler {
 namespace {

@@ -11,13 +11,13 @@
 #include "api/pod/pod_phase.h"
 #include "api/quarantine/quarantine.h"
 #include "api/skim.h"
-#include "api/storage/replication.h"
 #include "api/turn_budget.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/search.h"
+#include "storage/api/replication.h"
 
 namespace coracle::scheduler {
 

@@ -7,7 +7,7 @@
 #include "api/quantity.h"
 #include "api/selector.h"
 #include "api/skim.h"
-#include "api/storage/replica_capacity.h"
+#include "storage/api/replica_capacity.h"
 
 namespace coracle::scheduler {
 

@@ -5,8 +5,8 @@
 
 #include "api/pod/claims.h"
 #include "api/relations.h"
-#include "api/storage/csi.h"
 #include "base/bytes.h"
+#include "storage/api/csi.h"
 
 namespace coracle::scheduler {
 

@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "api/client.h"
-#include "api/storage/replication.h"
 #include "scheduler/board.h"
 #include "scheduler/free_volumes.h"
 #include "scheduler/storage_capacity.h"
 #include "scheduler/volume_limits.h"
+#include "storage/api/replication.h"
 
 namespace coracle::scheduler {
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Nothing that a registry says can put a space or a line break into the next request.
-#include "node/image/registry/auth_challenge.h"
+#include "image/node/registry/auth_challenge.h"
 
 #include "http/syntax.h"
-#include "node/image/registry/registry_response.h"
+#include "image/node/registry/registry_response.h"
 
 namespace coracle::node {
 namespace {

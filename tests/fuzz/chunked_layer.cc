@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The input is read as a table of contents, a tar-split, a multipart response and a file to split.
-#include "node/image/partial/chunk_splitter.h"
-#include "node/image/partial/chunked_tables.h"
-#include "node/image/partial/range_parts.h"
-#include "tests/unit/node/image/string_source.h"
-#include "tests/unit/node/tar_writer.h"
+#include "image/node/partial/chunk_splitter.h"
+#include "image/node/partial/chunked_tables.h"
+#include "image/node/partial/range_parts.h"
+#include "tests/unit/archive/string_source.h"
+#include "tests/unit/archive/tar_writer.h"
 
 namespace coracle::node {
 namespace {

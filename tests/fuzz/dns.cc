@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "base/assert.h"
-#include "proxy/dns_message.h"
+#include "network/node/dns/dns_message.h"
 
 using namespace coracle;
 using namespace coracle::proxy;

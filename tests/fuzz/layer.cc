@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Unpacking changes nothing outside the layer's directory, not even in the lower layer.
-#include "node/image/layer.h"
+#include "archive/layer.h"
 
 #include "port/sim/world.h"
 #include "tests/fuzz/tar_input.h"
-#include "tests/unit/node/image/string_source.h"
-#include "tests/unit/node/tar_writer.h"
+#include "tests/unit/archive/string_source.h"
+#include "tests/unit/archive/tar_writer.h"
 
 namespace coracle::node {
 namespace {

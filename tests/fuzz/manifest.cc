@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Every digest that is accepted is safe to use in a path and in a URL.
-#include "node/image/manifest.h"
+#include "image/api/manifest.h"
 
-#include "node/image/image.h"
-#include "node/image/image_table.h"
+#include "image/api/image.h"
+#include "image/node/store/image_table.h"
 
 namespace coracle::node {
 namespace {

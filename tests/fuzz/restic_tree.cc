@@ -2,7 +2,7 @@
 // No tree that a node sends, or that a repository holds, names a file outside its directory.
 #include "backup/repository/tree.h"
 #include "port/sim/world.h"
-#include "tests/unit/node/image/string_source.h"
+#include "tests/unit/archive/string_source.h"
 
 namespace coracle::backup {
 namespace {

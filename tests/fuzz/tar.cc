@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The content of an entry is exactly what its extents announce, and these lie inside the file.
-#include "node/image/tar.h"
+#include "archive/tar.h"
 
-#include "node/image/decompress.h"
+#include "archive/decompress.h"
 #include "tests/fuzz/tar_input.h"
-#include "tests/unit/node/image/string_source.h"
+#include "tests/unit/archive/string_source.h"
 
 // NOLINTNEXTLINE(readability-identifier-naming): libFuzzer's name
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t size) {

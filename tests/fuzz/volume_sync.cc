@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Neither side of a move crashes on what the other sends, and the target writes only to its copy.
 // The input is the source's responses, each behind its length.
-#include "nodeapi/volume/mirror.h"
-#include "nodeapi/volume/sync_source.h"
 #include "port/sim/world.h"
+#include "storage/handler/mirror.h"
+#include "storage/handler/sync_source.h"
 
 namespace coracle::nodeapi {
 namespace {

@@ -9,7 +9,7 @@
 #include "apiserver/local_client.h"
 #include "apiserver/server.h"
 #include "base/result.h"
-#include "controllers/runner.h"
+#include "controllers/runner/runner.h"
 #include "http/server.h"
 #include "port/sim/world.h"
 #include "scheduler/scheduler.h"

@@ -7,8 +7,8 @@
 #include "api/conditions.h"
 #include "api/pod/claims.h"
 #include "api/pod/node_terms.h"
-#include "api/storage/replication.h"
 #include "base/bytes.h"
+#include "storage/api/replication.h"
 
 namespace coracle::api {
 namespace {

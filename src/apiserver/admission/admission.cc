@@ -6,12 +6,10 @@
 #include "api/cron.h"
 #include "api/guards.h"
 #include "api/kinds/cells.h"
-#include "api/manifest/manifest_file.h"
-#include "api/network/listeners.h"
+#include "api/kinds/update/update_plan.h"
 #include "api/pod/host_ports.h"
 #include "api/pod/image_policy.h"
 #include "api/pod/list_limits.h"
-#include "api/update/update_plan.h"
 #include "apiserver/admission/admission_policies.h"
 #include "apiserver/admission/certificate_requests.h"
 #include "apiserver/admission/consulted_objects.h"
@@ -33,6 +31,8 @@
 #include "apiserver/resources/network_claims.h"
 #include "apiserver/server.h"
 #include "base/bytes.h"
+#include "manifests/api/manifest_file.h"
+#include "network/api/listeners.h"
 #include "port/disk.h"
 
 namespace coracle::apiserver {

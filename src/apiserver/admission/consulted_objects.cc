@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "api/update/update_plan.h"
+#include "api/kinds/update/update_plan.h"
 #include "apiserver/admission/admission.h"
 #include "base/bytes.h"
 

@@ -3,9 +3,9 @@
 
 #include "api/load_balancer.h"
 #include "api/network/attachments.h"
-#include "api/network/balancer_annotations.h"
 #include "apiserver/server.h"
 #include "base/bytes.h"
+#include "network/api/balancer_annotations.h"
 
 namespace coracle::apiserver {
 namespace {

@@ -15,12 +15,12 @@
 #include "api/pod/shared_images.h"
 #include "api/pod/volume_transfer.h"
 #include "api/skim.h"
-#include "api/storage/data_history.h"
-#include "api/storage/replication.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/auth/authorizer.h"
 #include "apiserver/auth/pod_references.h"
 #include "base/bytes.h"
+#include "storage/api/data_history.h"
+#include "storage/api/replication.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -238,7 +238,7 @@ bool only_offers_newer_copy(const Request& request, std::string_view node) {
 // Not in upstream, where a node writes no volumes. A node annotates a local-path volume when it has
 // made the directory, and removes the finalizer when it has removed it. The target of a transfer
 // reports its steps, and a node with a replica its state. After a restore, nodes say who has the
-// data (api/storage/data_history.h). A node may change nothing else.
+// data (storage/api/data_history.h). A node may change nothing else.
 Result<> check_volume(Parts& parts, const Request& request, std::string_view node) {
   if (only_advances_transfer(request, node) || only_updates_own_replica(request, node) ||
       only_offers_newer_copy(request, node))

@@ -4,13 +4,13 @@
 #include <algorithm>
 
 #include "api/credential_records.h"
-#include "api/network/added_pod_ranges.h"
 #include "api/network/service_ranges.h"
 #include "api/pod_cidrs.h"
 #include "api/skim.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/server.h"
 #include "base/bytes.h"
+#include "network/api/added_pod_ranges.h"
 
 namespace coracle::apiserver {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Checks changes of the Pod ranges that were added to cluster-cidr: api/network/added_pod_ranges.h.
+// Checks changes of the Pod ranges that were added to cluster-cidr: network/api/added_pod_ranges.h.
 #pragma once
 
 #include "apiserver/exchange.h"

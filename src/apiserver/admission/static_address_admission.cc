@@ -4,13 +4,13 @@
 #include <algorithm>
 
 #include "api/network/attachments.h"
-#include "api/network/static_addresses.h"
 #include "api/pod/pod_phase.h"
 #include "api/relations.h"
 #include "api/skim.h"
 #include "apiserver/admission/admission.h"
 #include "base/bytes.h"
 #include "base/search.h"
+#include "network/api/static_addresses.h"
 
 namespace coracle::apiserver {
 namespace {

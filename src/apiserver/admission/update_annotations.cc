@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/admission/update_annotations.h"
 
-#include "api/update/node_update.h"
 #include "base/bytes.h"
+#include "update/api/node_update.h"
 
 namespace coracle::apiserver {
 

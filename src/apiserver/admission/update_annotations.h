@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Keeps the annotations of api/update/node_update.h to their writers, so that the right to patch
+// Keeps the annotations of update/api/node_update.h to their writers, so that the right to patch
 // Nodes is no right to install firmware.
 #pragma once
 

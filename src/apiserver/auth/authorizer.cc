@@ -2,12 +2,12 @@
 #include "apiserver/auth/authorizer.h"
 
 #include "api/credential_records.h"
-#include "api/network/image_access.h"
 #include "api/selector.h"
 #include "apiserver/auth/node_authorizer.h"
 #include "apiserver/auth/rbac.h"
 #include "apiserver/format.h"
 #include "base/bytes.h"
+#include "image/api/image_access.h"
 
 namespace coracle::apiserver {
 namespace {

@@ -6,16 +6,16 @@
 #include "api/device/claims.h"
 #include "api/device/kinds.h"
 #include "api/network/attachments.h"
-#include "api/network/image_access.h"
 #include "api/pod/claims.h"
 #include "api/pod/image_name.h"
 #include "api/pod/image_policy.h"
 #include "api/selector.h"
 #include "api/skim.h"
-#include "api/storage/replication.h"
 #include "apiserver/auth/pod_references.h"
 #include "base/bytes.h"
 #include "base/search.h"
+#include "image/api/image_access.h"
+#include "storage/api/replication.h"
 
 namespace coracle::apiserver {
 namespace {

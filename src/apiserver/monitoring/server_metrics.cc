@@ -3,10 +3,10 @@
 
 #include <algorithm>
 
+#include "api/kinds/update/update_plan.h"
 #include "api/monitoring/certificate_metrics.h"
 #include "api/monitoring/process_metrics.h"
 #include "api/skim.h"
-#include "api/update/update_plan.h"
 #include "apiserver/meter.h"
 #include "apiserver/rest/watch.h"
 #include "apiserver/server.h"

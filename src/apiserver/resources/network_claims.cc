@@ -3,9 +3,7 @@
 
 #include <set>
 
-#include "api/network/added_pod_ranges.h"
 #include "api/network/address_pool.h"
-#include "api/network/balancer_annotations.h"
 #include "api/network/node_addresses.h"
 #include "api/network/service_ranges.h"
 #include "api/pod_cidrs.h"
@@ -15,6 +13,8 @@
 #include "base/bytes.h"
 #include "base/error_reason.h"
 #include "base/search.h"
+#include "network/api/added_pod_ranges.h"
+#include "network/api/balancer_annotations.h"
 
 namespace coracle::apiserver {
 

@@ -4,10 +4,10 @@
 #include <algorithm>
 
 #include "api/conditions.h"
-#include "api/network/added_pod_ranges.h"
 #include "api/network/service_ranges.h"
 #include "apiserver/resources/service_families.h"
 #include "base/bytes.h"
+#include "network/api/added_pod_ranges.h"
 
 namespace coracle::apiserver {
 namespace {

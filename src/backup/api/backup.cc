@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "node/image/space_guard.h"
+#include "archive/space_guard.h"
 
 namespace coracle::backup {
 namespace {

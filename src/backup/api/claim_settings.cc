@@ -3,7 +3,7 @@
 
 #include "api/pod/volume_transfer.h"
 #include "base/bytes.h"
-#include "cluster/join/bootstrap_token.h"
+#include "cluster/tokens/bootstrap_token.h"
 
 namespace coracle::backup {
 

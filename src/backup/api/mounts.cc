@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "archive/ancestors.h"
 #include "base/bytes.h"
-#include "node/disk/ancestors.h"
 
 namespace coracle::backup {
 

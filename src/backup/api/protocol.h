@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // How a server takes the backup of claims from their node. It sends POST /volumes/VOLUME/backup to
-// the kubelet port, with the fields of nodeapi/volume/sync_wire.h:
+// the kubelet port, with the fields of storage/handler/sync_wire.h:
 //
 //   request:  session, sequence, Step, the step's arguments
 //   response: 0 if the step still runs; otherwise 1 and its result

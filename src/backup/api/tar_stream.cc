@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/api/tar_stream.h"
 
-#include "nodeapi/volume/tar_header.h"
+#include "archive/tar_header.h"
 
 namespace coracle::backup {
 

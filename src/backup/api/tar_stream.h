@@ -2,8 +2,8 @@
 // A tree of files as a tar archive. A stream that fails has no closing blocks.
 #pragma once
 
+#include "archive/hard_links.h"
 #include "backup/repository/tree.h"
-#include "node/disk/hard_links.h"
 
 namespace coracle::backup {
 

@@ -2,10 +2,10 @@
 #include "backup/api/target.h"
 
 #include "api/quantity.h"
+#include "archive/ancestors.h"
 #include "backup/api/mounts.h"
 #include "backup/repository/directory_store.h"
-#include "cluster/join/bootstrap_token.h"
-#include "node/disk/ancestors.h"
+#include "cluster/tokens/bootstrap_token.h"
 
 namespace coracle::backup {
 namespace {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/controller/claim_backup.h"
 
+#include "archive/ancestors.h"
 #include "backup/api/claim_settings.h"
 #include "backup/api/mounts.h"
-#include "node/disk/ancestors.h"
-#include "nodeapi/volume/sync_wire.h"
+#include "storage/handler/sync_wire.h"
 
 namespace coracle::backup {
 namespace {

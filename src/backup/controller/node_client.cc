@@ -4,7 +4,7 @@
 #include "backup/controller/node_link.h"
 #include "base/backoff.h"
 #include "base/error_reason.h"
-#include "nodeapi/volume/sync_wire.h"
+#include "storage/handler/sync_wire.h"
 
 namespace coracle::backup {
 namespace {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/controller/requests.h"
 
+#include "archive/space_guard.h"
 #include "json/writer.h"
-#include "node/image/space_guard.h"
 
 namespace coracle::backup {
 namespace {

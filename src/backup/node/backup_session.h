@@ -5,7 +5,7 @@
 
 #include "backup/api/protocol.h"
 #include "backup/node/capture_session.h"
-#include "nodeapi/volume/sync_wire.h"
+#include "storage/handler/sync_wire.h"
 
 namespace coracle::backup {
 

@@ -3,7 +3,7 @@
 
 #include "backup/api/backup.h"
 #include "backup/api/mounts.h"
-#include "nodeapi/volume/sync_source.h"
+#include "storage/handler/sync_source.h"
 
 namespace coracle::backup {
 namespace {

@@ -2,8 +2,8 @@
 #include "backup/node/capture_session.h"
 
 #include "api/skim.h"
-#include "api/storage/replication.h"
 #include "backup/api/protocol.h"
+#include "storage/api/replication.h"
 
 namespace coracle::backup {
 namespace {

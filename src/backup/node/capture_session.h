@@ -7,7 +7,7 @@
 #include "backup/node/capture.h"
 #include "backup/node/pod_pause.h"
 #include "budget/pool.h"
-#include "nodeapi/volume/claim_directory.h"
+#include "storage/handler/claim_directory.h"
 
 namespace coracle::backup {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/node/claim_files.h"
 
-#include "nodeapi/volume/directory_stack.h"
+#include "archive/directory_stack.h"
 
 namespace coracle::backup {
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "backup/node/claim_pass.h"
 
+#include "archive/directory_stack.h"
+#include "archive/layer_stack.h"
+#include "archive/tar_header.h"
+#include "archive/tree_walk.h"
 #include "backup/node/chunks.h"
-#include "node/image/layer_stack.h"
-#include "node/volume/kept_store.h"
-#include "nodeapi/volume/directory_stack.h"
-#include "nodeapi/volume/tar_header.h"
-#include "nodeapi/volume/tree_walk.h"
+#include "storage/node/local/kept_store.h"
 
 namespace coracle::backup {
 namespace {

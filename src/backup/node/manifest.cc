@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "nodeapi/volume/sync_wire.h"
+#include "storage/handler/sync_wire.h"
 
 namespace coracle::backup {
 namespace {

@@ -3,12 +3,12 @@
 
 #include "api/certificate_signers.h"
 #include "api/credential_records.h"
+#include "archive/ancestors.h"
 #include "backup/api/claim_settings.h"
 #include "backup/api/mounts.h"
 #include "base/log.h"
 #include "cluster/status_answer.h"
 #include "http/syntax.h"
-#include "node/disk/ancestors.h"
 #include "port/may_exist.h"
 
 namespace coracle::backup {

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "backup/node/manifest.h"
-#include "node/image/node_images.h"
+#include "image/node/node_images.h"
 
 namespace coracle::backup {
 

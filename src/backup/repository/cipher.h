@@ -2,8 +2,8 @@
 // restic's encryption: a nonce, the data in AES-256-CTR, and a Poly1305-AES tag of that ciphertext.
 #pragma once
 
+#include "archive/scratch_file.h"
 #include "backup/repository/id.h"
-#include "node/disk/scratch_file.h"
 #include "pki/stream_cipher.h"
 #include "port/random.h"
 

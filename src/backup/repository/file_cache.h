@@ -6,8 +6,8 @@
 
 #include <optional>
 
+#include "archive/scratch_file.h"
 #include "backup/repository/id.h"
-#include "node/disk/scratch_file.h"
 
 namespace coracle::backup {
 

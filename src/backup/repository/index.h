@@ -3,8 +3,8 @@
 // memory is bounded. It is built from the repository's files each time, and trusts no copy.
 #pragma once
 
+#include "archive/scratch_table.h"
 #include "backup/repository/repository.h"
-#include "node/disk/scratch_table.h"
 
 namespace coracle::backup {
 

@@ -5,8 +5,8 @@
 
 #include <string>
 
+#include "archive/source.h"
 #include "backup/repository/id.h"
-#include "node/image/source.h"
 
 namespace coracle::backup {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "node/disk/scratch_file.h"
+#include "archive/scratch_file.h"
 
 namespace coracle::backup {
 

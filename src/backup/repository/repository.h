@@ -3,12 +3,12 @@
 // them is the matter of index.h, snapshot.h and the readers and writers of blobs. All calls block.
 #pragma once
 
+#include "archive/decompress.h"
 #include "backup/repository/cipher.h"
 #include "backup/repository/compression.h"
 #include "backup/repository/file_cache.h"
 #include "backup/repository/json_reader.h"
 #include "backup/repository/object_store.h"
-#include "node/image/decompress.h"
 #include "port/job_context.h"
 
 namespace coracle::backup {

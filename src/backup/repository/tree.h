@@ -4,9 +4,9 @@
 
 #include <span>
 
+#include "archive/scratch_file.h"
+#include "archive/tar.h"
 #include "backup/repository/json_reader.h"
-#include "node/disk/scratch_file.h"
-#include "node/image/tar.h"
 
 namespace coracle::backup {
 

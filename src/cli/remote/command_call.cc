@@ -3,7 +3,7 @@
 
 #include "api/commands/remote_commands.h"
 #include "base/bytes.h"
-#include "cli/printable.h"
+#include "cli/io/printable.h"
 #include "cli/remote/terminal_text.h"
 #include "json/tree.h"
 

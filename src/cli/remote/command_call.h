@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "api/commands/command_frames.h"
-#include "cli/api_session.h"
+#include "cli/remote/api_session.h"
 #include "cli/remote/upload_window.h"
 
 namespace coracle::cli {

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
-#include "cli/run_program.h"
+#include "cli/io/run_program.h"
 
 namespace coracle::cli {
 

@@ -12,7 +12,7 @@
 #include "config/option_values.h"
 #include "json/tree.h"
 #include "node/disk/eraser.h"
-#include "node/volume/mount_table.h"
+#include "node/disk/mount_table.h"
 #include "port/erase.h"
 #include "port/linux/free_space.h"
 

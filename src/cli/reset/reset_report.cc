@@ -2,11 +2,11 @@
 #include "cli/reset/reset_report.h"
 
 #include "base/bytes.h"
-#include "cli/api_session.h"
-#include "cli/pause.h"
+#include "cli/io/pause.h"
+#include "cli/remote/api_session.h"
 #include "cluster/agent_identity.h"
-#include "cluster/join/join.h"
-#include "cluster/recovery/member_file.h"
+#include "cluster/join.h"
+#include "cluster/member_file.h"
 #include "cluster/startup/node_name.h"
 #include "config/layout.h"
 

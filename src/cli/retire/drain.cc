@@ -4,9 +4,9 @@
 #include "api/pod/pod_phase.h"
 #include "base/bytes.h"
 #include "cli/cli.h"
-#include "cli/pause.h"
+#include "cli/io/pause.h"
 #include "cli/retire/retirement.h"
-#include "cli/volume/claim.h"
+#include "storage/cli/claim.h"
 
 namespace coracle::cli {
 namespace {

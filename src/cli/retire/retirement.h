@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
-#include "cli/volume/volume_api.h"
 #include "config/config.h"
+#include "storage/cli/volume_api.h"
 
 namespace coracle::cli {
 

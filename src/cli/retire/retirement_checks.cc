@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/credential_records.h"
 #include "base/bytes.h"
-#include "cli/printable.h"
+#include "cli/io/printable.h"
 #include "cli/remote/command_call.h"
 #include "cli/retire/retirement.h"
-#include "cli/volume/claim.h"
 #include "pki/certificate.h"
 #include "pki/integrity.h"
+#include "storage/cli/claim.h"
 
 namespace coracle::cli {
 namespace {

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <span>
 
+#include "archive/tar_header.h"
 #include "base/bytes.h"
-#include "cli/printable.h"
+#include "cli/io/printable.h"
 #include "http/gzip.h"
-#include "nodeapi/volume/tar_header.h"
 
 namespace coracle::cli {
 

@@ -2,8 +2,8 @@
 #include "cli/support/object_collection.h"
 
 #include "base/bytes.h"
-#include "cli/paged_list.h"
-#include "cli/status_device.h"
+#include "cli/io/status_device.h"
+#include "cli/remote/paged_list.h"
 
 namespace coracle::cli {
 

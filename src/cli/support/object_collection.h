@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "cli/api_session.h"
+#include "cli/remote/api_session.h"
 #include "cli/support/bundle.h"
 
 namespace coracle::cli {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/api_session.h"
+#include "cli/remote/api_session.h"
 
 namespace coracle::cli {
 

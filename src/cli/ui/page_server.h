@@ -10,7 +10,7 @@
 #include <memory>
 #include <string>
 
-#include "cli/api_session.h"
+#include "cli/remote/api_session.h"
 
 namespace coracle::cli {
 

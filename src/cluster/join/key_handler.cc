@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "base/log_problems.h"
 #include "cluster/join/join_site.h"
-#include "cluster/recovery/key_repair.h"
+#include "cluster/join/key_repair.h"
 #include "cluster/status_answer.h"
 
 namespace coracle::cluster {

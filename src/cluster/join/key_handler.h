@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "cluster/identity.h"
-#include "cluster/join/token_gate.h"
+#include "cluster/tokens/token_gate.h"
 #include "http/server.h"
 #include "port/random.h"
 

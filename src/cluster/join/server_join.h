@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "cluster/host.h"
 #include "cluster/identity.h"
-#include "cluster/join/join.h"
+#include "cluster/join.h"
 #include "config/config.h"
 #include "config/layout.h"
 #include "pki/certificate.h"

@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "api/credential_records.h"
-#include "api/network/added_pod_ranges.h"
 #include "base/bytes.h"
+#include "network/api/added_pod_ranges.h"
 #include "pki/certificate.h"
 
 namespace coracle::cluster {

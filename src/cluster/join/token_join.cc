@@ -3,8 +3,8 @@
 
 #include "base/bytes.h"
 #include "base/log_problems.h"
-#include "cluster/join/join_addresses.h"
 #include "cluster/join/server_join.h"
+#include "cluster/join_addresses.h"
 #include "cluster/startup/daemon_status.h"
 #include "cluster/startup/node_name.h"
 #include "config/ip6_defaults.h"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cluster/api_call.h"
-#include "cluster/join/join.h"
+#include "cluster/join.h"
 #include "pki/join_token.h"
 
 namespace coracle::cluster {

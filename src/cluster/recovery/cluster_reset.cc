@@ -3,7 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "cluster/recovery/member_file.h"
+#include "cluster/member_file.h"
 #include "port/may_exist.h"
 #include "store/disk/damage.h"
 

@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/agent_identity.h"
-#include "cluster/recovery/member_file.h"
+#include "cluster/member_file.h"
 #include "cluster/time/saved_time.h"
 #include "config/release.h"
 #include "json/checksum.h"

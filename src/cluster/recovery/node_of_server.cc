@@ -8,9 +8,9 @@
 #include "api/node_labels.h"
 #include "base/bytes.h"
 #include "cluster/certificate_renewal.h"
+#include "cluster/member_file.h"
 #include "cluster/network_files.h"
 #include "cluster/node_identity.h"
-#include "cluster/recovery/member_file.h"
 #include "cluster/time/cluster_time.h"
 
 namespace coracle::cluster {

@@ -3,7 +3,7 @@
 
 #include "api/skim.h"
 #include "base/bytes.h"
-#include "cluster/join/join.h"
+#include "cluster/join.h"
 
 namespace coracle::cluster {
 

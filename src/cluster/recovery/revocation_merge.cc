@@ -7,9 +7,9 @@
 
 #include "base/bytes.h"
 #include "base/sort.h"
-#include "cluster/join/bootstrap_token.h"
 #include "cluster/record_update.h"
 #include "cluster/recovery/revocations.h"
+#include "cluster/tokens/bootstrap_token.h"
 #include "store/view.h"
 
 namespace coracle::cluster {

@@ -5,7 +5,7 @@
 
 #include "api/kind.h"
 #include "base/bytes.h"
-#include "cluster/join/bootstrap_token.h"
+#include "cluster/tokens/bootstrap_token.h"
 #include "json/checksum.h"
 
 namespace coracle::cluster {

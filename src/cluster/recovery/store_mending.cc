@@ -5,7 +5,7 @@
 #include "api/kind.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "cluster/recovery/member_file.h"
+#include "cluster/member_file.h"
 #include "config/release.h"
 #include "port/save.h"
 #include "store/backup/fence.h"

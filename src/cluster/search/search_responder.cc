@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/ip.h"
-#include "cluster/join/bootstrap_token.h"
+#include "cluster/tokens/bootstrap_token.h"
 
 namespace coracle::cluster {
 

@@ -3,8 +3,8 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "cluster/member_file.h"
 #include "cluster/network_files.h"
-#include "cluster/recovery/member_file.h"
 #include "cluster/startup/admin_kubeconfig.h"
 #include "cluster/startup/data_files.h"
 

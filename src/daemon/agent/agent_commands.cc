@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/agent/agent_commands.h"
 
-#include "api/network/added_pod_ranges.h"
 #include "control/agent_status.h"
 #include "control/health.h"
+#include "network/api/added_pod_ranges.h"
 
 namespace coracle::daemon {
 

@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/instance_book.h"
-#include "cluster/join/join.h"
+#include "cluster/join.h"
 #include "cluster/time/clock_problem.h"
 #include "port/save.h"
 

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "cluster/agent_rotation.h"
+#include "cluster/rotation/agent_rotation.h"
 #include "daemon/agent/api_connection.h"
 #include "daemon/agent/server_discovery.h"
 #include "nodeapi/tunnel/agent_tunnel.h"

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/agent/remote_node.h"
 
-#include "api/network/added_pod_ranges.h"
 #include "api/network/pod_encryption.h"
 #include "base/blocking.h"
 #include "base/log.h"
 #include "cluster/node_identity.h"
 #include "config/node_taints.h"
+#include "network/api/added_pod_ranges.h"
 
 namespace coracle::daemon {
 

@@ -2,7 +2,7 @@
 #include "daemon/agent/server_discovery.h"
 
 #include "base/log.h"
-#include "cluster/join/join_addresses.h"
+#include "cluster/join_addresses.h"
 
 namespace coracle::daemon {
 

@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "control/health.h"
-#include "node/memory_limit.h"
+#include "node/host/memory_limit.h"
 #include "port/linux/service/mapped_file.h"
 
 namespace coracle::daemon {

@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "control/health.h"
-#include "node/network/overlap.h"
+#include "network/api/overlap.h"
 #include "port/redirect.h"
 
 namespace coracle::daemon {

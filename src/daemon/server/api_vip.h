@@ -5,7 +5,7 @@
 #include "api/network/address_pool.h"
 #include "config/layout.h"
 #include "daemon/platform.h"
-#include "proxy/vip/announcer.h"
+#include "network/node/vip/announcer.h"
 #include "store/store.h"
 
 namespace coracle::daemon {

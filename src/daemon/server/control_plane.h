@@ -9,7 +9,7 @@
 #include "apiserver/local_client.h"
 #include "apiserver/server.h"
 #include "cluster/oidc/oidc_providers.h"
-#include "cluster/time/kubeconfig_expiry.h"
+#include "cluster/rotation/kubeconfig_expiry.h"
 #include "daemon/server/leader_side.h"
 #include "daemon/server/server_state.h"
 #include "node/agent.h"

@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "cluster/recovery/node_cache.h"
+#include "cluster/node_cache.h"
 #include "daemon/kubelet_server.h"
 #include "daemon/local_node.h"
 #include "daemon/server/api_vip.h"

@@ -15,7 +15,7 @@
 #include "base/metrics.h"
 #include "cluster/agent_identity.h"
 #include "cluster/agentless.h"
-#include "cluster/server_records.h"
+#include "cluster/rotation/server_records.h"
 
 namespace coracle::daemon {
 

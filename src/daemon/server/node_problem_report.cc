@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "api/conditions.h"
-#include "cluster/join/join.h"
+#include "cluster/join.h"
 
 namespace coracle::daemon {
 

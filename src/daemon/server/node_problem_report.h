@@ -9,7 +9,7 @@
 #include "client/remote_client.h"
 #include "cluster/agent_identity.h"
 #include "daemon/platform.h"
-#include "node/node_problem.h"
+#include "node/api/node_problem.h"
 #include "port/jobs.h"
 
 namespace coracle::daemon {

@@ -6,11 +6,11 @@
 #include <memory>
 #include <string>
 
+#include "backup/restore/restore_guard.h"
 #include "base/backoff.h"
 #include "cluster/beacon.h"
 #include "cluster/identity.h"
-#include "cluster/recovery/restore_guard.h"
-#include "cluster/search/former_cluster.h"
+#include "cluster/join/former_cluster.h"
 #include "cluster/time/cluster_time.h"
 #include "config/layout.h"
 #include "control/member_desk.h"

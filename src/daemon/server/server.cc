@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/server/server.h"
 
-#include "api/network/vip_annotations.h"
 #include "base/blocking.h"
 #include "base/log.h"
+#include "network/api/vip_annotations.h"
 
 namespace coracle::daemon {
 namespace {

@@ -5,13 +5,13 @@
 #include <memory>
 
 #include "cluster/agentless.h"
-#include "cluster/manifests/manifest_applier.h"
 #include "daemon/server/leadership_transfer.h"
 #include "daemon/server/server_certificates.h"
 #include "daemon/server/server_commands.h"
 #include "daemon/server/server_monitors.h"
 #include "daemon/server/server_startup.h"
 #include "daemon/stop_notice.h"
+#include "manifests/controller/manifest_applier.h"
 #include "pki/passed_checks.h"
 
 namespace coracle::daemon {

@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "base/log.h"
-#include "cluster/join/first_token_window.h"
 #include "cluster/startup/admin_kubeconfig.h"
+#include "cluster/tokens/first_token_window.h"
 #include "pki/join_token.h"
 #include "pki/kubeconfig.h"
 

@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
-#include "cluster/join/join_token_correction.h"
-#include "cluster/server_records.h"
+#include "cluster/rotation/server_records.h"
+#include "cluster/tokens/join_token_correction.h"
 #include "daemon/server/api_listener.h"
 #include "daemon/server/embedded_node.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "control/backup_desk.h"
+#include "backup/server/backup_desk.h"
 #include "control/control.h"
 #include "control/credential_handler.h"
 #include "control/image_control.h"

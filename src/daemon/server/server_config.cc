@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/server/server_config.h"
 
-#include "api/network/added_pod_ranges.h"
 #include "api/quantity.h"
+#include "backup/server/backup_desk.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/agentless.h"
-#include "cluster/join/bootstrap_token.h"
 #include "cluster/pod_network.h"
 #include "cluster/settings/settings_keeper.h"
-#include "control/backup_desk.h"
+#include "cluster/tokens/bootstrap_token.h"
 #include "daemon/local_node.h"
 #include "daemon/server/api_vip.h"
+#include "network/api/added_pod_ranges.h"
 #include "store/backup/fence.h"
 
 namespace coracle::daemon {

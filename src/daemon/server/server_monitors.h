@@ -5,11 +5,11 @@
 
 #include <memory>
 
+#include "cluster/join/former_cluster.h"
 #include "cluster/recovery/revocation_file.h"
 #include "cluster/recovery/store_mending.h"
 #include "cluster/report/node_condition.h"
 #include "cluster/report/quarantine_report.h"
-#include "cluster/search/former_cluster.h"
 #include "cluster/search/search_responder.h"
 #include "cluster/settings/settings_keeper.h"
 #include "daemon/address_monitor.h"

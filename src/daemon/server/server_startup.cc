@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/server/server_startup.h"
 
-#include "api/network/added_pod_ranges.h"
 #include "api/ports.h"
+#include "backup/server/upgrade_backup.h"
 #include "base/log.h"
 #include "cluster/network_files.h"
 #include "cluster/recovery/cluster_reset.h"
@@ -10,7 +10,7 @@
 #include "cluster/startup/daemon_status.h"
 #include "cluster/startup/node_name.h"
 #include "config/ip6_defaults.h"
-#include "control/upgrade_backup.h"
+#include "network/api/added_pod_ranges.h"
 #include "port/may_exist.h"
 
 namespace coracle::daemon {

@@ -6,10 +6,10 @@
 #include <memory>
 #include <optional>
 
+#include "cluster/join/key_repair.h"
 #include "cluster/join/server_rejoin.h"
 #include "cluster/join/token_join.h"
 #include "cluster/recovery/data_format.h"
-#include "cluster/recovery/key_repair.h"
 #include "cluster/recovery/quorum_probe.h"
 #include "cluster/search/cluster_search.h"
 #include "daemon/server/server_state.h"

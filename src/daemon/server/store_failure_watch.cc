@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "cluster/recovery/member_file.h"
+#include "cluster/member_file.h"
 #include "cluster/recovery/node_of_server.h"
 #include "cluster/startup/daemon_status.h"
 

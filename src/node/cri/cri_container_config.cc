@@ -3,14 +3,14 @@
 
 #include <algorithm>
 
+#include "node/api/container_paths.h"
 #include "node/cri/cri_messages.h"
-#include "node/device/bundle_devices.h"
-#include "node/log_links.h"
+#include "node/host/run_share.h"
+#include "node/logs/log_links.h"
+#include "node/runtime/bundle_devices.h"
 #include "node/runtime/confinement.h"
 #include "node/runtime/container_config.h"
-#include "node/runtime/container_paths.h"
 #include "node/runtime/run_directory.h"
-#include "node/runtime/run_share.h"
 #include "node/runtime/seccomp.h"
 
 namespace coracle::node {

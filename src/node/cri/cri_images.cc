@@ -5,7 +5,7 @@
 
 #include "base/log.h"
 #include "base/sort.h"
-#include "node/image/registry/image_fetch.h"
+#include "image/node/pull/image_fetch.h"
 #include "port/save.h"
 
 namespace coracle::node {

@@ -11,10 +11,10 @@
 #include <set>
 #include <string>
 
+#include "image/api/credentials.h"
+#include "image/api/runtime_images.h"
+#include "image/node/store/images.h"
 #include "node/cri/cri_client.h"
-#include "node/cri/runtime_images.h"
-#include "node/image/images.h"
-#include "node/image/registry/credentials.h"
 #include "port/jobs.h"
 
 namespace coracle::node {

@@ -4,8 +4,8 @@
 
 #include "grpc/proto.h"
 #include "json/tree.h"
+#include "node/api/record.h"
 #include "node/cri/cri_client.h"
-#include "node/pod/record.h"
 
 namespace coracle::node {
 

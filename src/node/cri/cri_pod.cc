@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "api/pod/runtime_handler.h"
+#include "node/api/spec.h"
+#include "node/api/sysctls.h"
 #include "node/cri/cri_messages.h"
-#include "node/pod/spec.h"
-#include "node/runtime/sysctls.h"
 
 namespace coracle::node {
 

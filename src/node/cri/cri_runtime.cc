@@ -5,12 +5,12 @@
 
 #include "base/log_problems.h"
 #include "json/tree.h"
+#include "network/api/pod_network.h"
+#include "node/api/record.h"
 #include "node/cri/cni_plugin.h"
 #include "node/cri/cri_images.h"
 #include "node/cri/cri_pod.h"
 #include "node/cri/cri_sandbox.h"
-#include "node/network/pod_network.h"
-#include "node/pod/record.h"
 
 namespace coracle::node {
 

@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include "node/device/container_devices.h"
+#include "node/api/container_devices.h"
 
 namespace coracle::node {
 

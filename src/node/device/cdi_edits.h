@@ -3,7 +3,7 @@
 #pragma once
 
 #include "json/tree.h"
-#include "node/device/container_devices.h"
+#include "node/api/container_devices.h"
 
 namespace coracle::node {
 

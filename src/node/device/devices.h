@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "api/client.h"
+#include "node/api/container_devices.h"
 #include "node/device/checkpoint.h"
-#include "node/device/container_devices.h"
 #include "node/device/device_host.h"
 #include "node/device/device_options.h"
 #include "node/device/local_devices.h"

@@ -4,8 +4,8 @@
 #include <optional>
 
 #include "api/schema/processing.h"
+#include "archive/rooted_path.h"
 #include "base/bytes.h"
-#include "node/rooted_path.h"
 
 namespace coracle::node {
 namespace {

@@ -6,9 +6,9 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "image/api/string_list.h"
 #include "node/device/cdi.h"
 #include "node/device/plugin_fields.h"
-#include "node/image/string_list.h"
 
 namespace coracle::node {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "base/result.h"
 #include "grpc/client.h"
-#include "node/device/container_devices.h"
+#include "node/api/container_devices.h"
 #include "port/clock.h"
 #include "port/disk.h"
 #include "port/net.h"

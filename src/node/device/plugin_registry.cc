@@ -4,11 +4,11 @@
 #include <utility>
 #include <vector>
 
+#include "archive/rooted_path.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/device/pattern.h"
 #include "node/device/plugin_fields.h"
-#include "node/rooted_path.h"
 
 namespace coracle::node {
 namespace {

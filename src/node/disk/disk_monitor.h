@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "node/node_problem.h"
+#include "node/api/node_problem.h"
 #include "port/clock.h"
 #include "port/disk.h"
 #include "port/jobs.h"

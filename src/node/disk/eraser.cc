@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
-#include "node/volume/mount_table.h"
+#include "node/disk/mount_table.h"
 #include "port/erase.h"
 
 namespace coracle::node {

@@ -6,11 +6,11 @@
 
 #include "api/quantity.h"
 #include "base/bytes.h"
-#include "node/pod/spec.h"
-#include "node/runtime/container_paths.h"
-#include "node/volume/projection.h"
-#include "node/volume/volume_directory.h"
-#include "node/volume/volumes.h"
+#include "node/api/container_paths.h"
+#include "node/api/spec.h"
+#include "storage/node/volumes/projection.h"
+#include "storage/node/volumes/volume_directory.h"
+#include "storage/node/volumes/volumes.h"
 
 namespace coracle::node {
 

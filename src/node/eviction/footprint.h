@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "json/tree.h"
-#include "node/pod/record.h"
+#include "node/api/record.h"
 #include "node/surroundings.h"
 #include "port/disk.h"
 #include "port/jobs.h"

@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "base/bytes.h"
-#include "node/image/stop_signal.h"
-#include "node/pod/decide.h"
+#include "image/api/stop_signal.h"
+#include "node/api/decide.h"
 
 namespace coracle::node {
 

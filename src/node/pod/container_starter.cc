@@ -6,12 +6,12 @@
 
 #include "api/pod/image_name.h"
 #include "base/bytes.h"
+#include "image/api/stop_signal.h"
+#include "node/api/restart_rules.h"
+#include "node/api/status.h"
 #include "node/device/devices.h"
-#include "node/image/stop_signal.h"
-#include "node/log_buffers.h"
-#include "node/log_links.h"
-#include "node/pod/restart_rules.h"
-#include "node/pod/status.h"
+#include "node/logs/log_buffers.h"
+#include "node/logs/log_links.h"
 
 namespace coracle::node {
 

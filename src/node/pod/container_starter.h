@@ -15,7 +15,7 @@
 #include "node/pod/pod_storage.h"
 #include "node/pod/resize.h"
 #include "node/pod/setup_jobs.h"
-#include "node/volume/tokens.h"
+#include "storage/node/volumes/tokens.h"
 
 namespace coracle::node {
 

@@ -2,12 +2,12 @@
 #include "node/pod/container_tracker.h"
 
 #include "base/bytes.h"
-#include "node/log_buffers.h"
-#include "node/log_reader.h"
-#include "node/pod/decide.h"
-#include "node/pod/restart_rules.h"
-#include "node/runtime/container_paths.h"
-#include "node/start_metrics.h"
+#include "node/api/container_paths.h"
+#include "node/api/decide.h"
+#include "node/api/restart_rules.h"
+#include "node/logs/log_buffers.h"
+#include "node/logs/log_reader.h"
+#include "node/pod/start_metrics.h"
 
 namespace coracle::node {
 

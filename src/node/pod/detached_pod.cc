@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "image/api/stop_signal.h"
+#include "node/api/decide.h"
+#include "node/api/spec.h"
 #include "node/disk/record_file.h"
-#include "node/image/stop_signal.h"
-#include "node/pod/decide.h"
-#include "node/pod/spec.h"
 #include "node/runtime/command.h"
 
 namespace coracle::node {

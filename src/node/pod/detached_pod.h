@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "json/tree.h"
-#include "node/pod/record.h"
+#include "node/api/record.h"
+#include "node/api/shutdown.h"
 #include "node/probe/hook.h"
 #include "node/runtime/runtime.h"
-#include "node/shutdown.h"
 #include "port/disk.h"
 
 namespace coracle::node {

@@ -9,11 +9,11 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/log_problems.h"
+#include "node/api/restart_rules.h"
+#include "node/api/static_manifests.h"
+#include "node/api/status.h"
+#include "node/api/sysctls.h"
 #include "node/device/devices.h"
-#include "node/pod/restart_rules.h"
-#include "node/pod/status.h"
-#include "node/runtime/sysctls.h"
-#include "node/static_pod/static_manifests.h"
 
 namespace coracle::node {
 

@@ -12,10 +12,11 @@
 #include <string_view>
 #include <vector>
 
+#include "node/api/decide.h"
+#include "node/api/shutdown.h"
 #include "node/pod/container_lifecycle.h"
 #include "node/pod/container_starter.h"
 #include "node/pod/container_tracker.h"
-#include "node/pod/decide.h"
 #include "node/pod/pod_context.h"
 #include "node/pod/pod_interfaces.h"
 #include "node/pod/pod_probes.h"
@@ -25,7 +26,6 @@
 #include "node/pod/pod_volumes.h"
 #include "node/pod/resize.h"
 #include "node/pod/run_tracker.h"
-#include "node/shutdown.h"
 
 namespace coracle::node {
 

@@ -8,11 +8,11 @@
 #include <string>
 #include <string_view>
 
-#include "node/pod/downward.h"
+#include "node/api/downward.h"
+#include "node/api/record.h"
+#include "node/api/spec.h"
 #include "node/pod/pod_jobs.h"
-#include "node/pod/record.h"
 #include "node/pod/record_writer.h"
-#include "node/pod/spec.h"
 #include "node/pod/step_timer.h"
 #include "node/runtime/run_directory.h"
 #include "node/surroundings.h"

@@ -5,9 +5,9 @@
 
 #include "api/kind.h"
 #include "base/bytes.h"
-#include "node/image/signature/signature_check.h"
-#include "node/pod/source_objects.h"
-#include "node/pod/spec.h"
+#include "image/node/signature/signature_check.h"
+#include "node/api/source_objects.h"
+#include "node/api/spec.h"
 
 namespace coracle::node {
 namespace {

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "api/client.h"
-#include "node/image/node_images.h"
-#include "node/used_images.h"
+#include "image/node/node_images.h"
+#include "node/pod/used_images.h"
 
 namespace coracle::node {
 

@@ -3,8 +3,8 @@
 
 #include "api/network/attachments.h"
 #include "base/bytes.h"
-#include "node/cni/attachments.h"
-#include "node/cni/cni_config.h"
+#include "network/node/cni/attachments.h"
+#include "network/node/cni/cni_config.h"
 
 namespace coracle::node {
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/remove_later.h"
+#include "node/disk/remove_later.h"
 #include "port/jobs.h"
 
 namespace coracle::node {

@@ -3,8 +3,8 @@
 
 #include <utility>
 
-#include "node/volume/claims.h"
-#include "node/volume/unused_volumes.h"
+#include "storage/node/volumes/claims.h"
+#include "storage/node/volumes/unused_volumes.h"
 
 namespace coracle::node {
 namespace {

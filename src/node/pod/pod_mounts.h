@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "node/pod/pod_context.h"
-#include "node/volume/tokens.h"
+#include "storage/node/volumes/tokens.h"
 
 namespace coracle::node {
 

@@ -7,7 +7,7 @@
 #include "api/network/attachments.h"
 #include "base/log.h"
 #include "base/log_problems.h"
-#include "node/pod/status.h"
+#include "node/api/status.h"
 
 namespace coracle::node {
 

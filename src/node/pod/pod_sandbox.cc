@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "node/network/pod_network.h"
+#include "network/api/links.h"
+#include "network/api/pod_network.h"
+#include "node/api/container_paths.h"
+#include "node/api/pod_files.h"
 #include "node/pod/counted_command.h"
-#include "node/pod/pod_files.h"
 #include "node/runtime/command.h"
-#include "node/runtime/container_paths.h"
-#include "node/runtime/links.h"
 #include "node/runtime/user_namespace.h"
 
 namespace coracle::node {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/pod/pod_storage.h"
 
-#include "node/log_links.h"
-#include "node/runtime/container_paths.h"
+#include "node/api/container_paths.h"
+#include "node/logs/log_links.h"
 #include "node/runtime/kept_layer.h"
 
 namespace coracle::node {

@@ -5,8 +5,8 @@
 
 #include "api/network/agent_link.h"
 #include "base/bytes.h"
-#include "node/volume/claims.h"
-#include "node/volume/volume_quota.h"
+#include "node/eviction/volume_quota.h"
+#include "storage/node/volumes/claims.h"
 
 namespace coracle::node {
 namespace {

@@ -11,8 +11,8 @@
 #include "node/pod/pod_context.h"
 #include "node/pod/pod_mounts.h"
 #include "node/pod/setup_jobs.h"
-#include "node/volume/tokens.h"
-#include "node/volume/volume_owner.h"
+#include "storage/node/local/volume_owner.h"
+#include "storage/node/volumes/tokens.h"
 
 namespace coracle::node {
 

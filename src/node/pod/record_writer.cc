@@ -6,10 +6,10 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/api/decide.h"
 #include "node/disk/record_file.h"
-#include "node/log_buffers.h"
-#include "node/log_links.h"
-#include "node/pod/decide.h"
+#include "node/logs/log_buffers.h"
+#include "node/logs/log_links.h"
 
 namespace coracle::node {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "api/object.h"
+#include "node/api/record.h"
 #include "node/pod/pod_jobs.h"
-#include "node/pod/record.h"
 #include "node/surroundings.h"
 
 namespace coracle::node {

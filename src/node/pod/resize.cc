@@ -6,8 +6,8 @@
 #include "api/pod/allocated.h"
 #include "api/pod/pod_amounts.h"
 #include "base/bytes.h"
-#include "node/pod/decide.h"
-#include "node/pod/resize_room.h"
+#include "node/api/decide.h"
+#include "node/api/resize_room.h"
 
 namespace coracle::node {
 

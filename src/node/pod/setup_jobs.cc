@@ -5,13 +5,13 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "image/api/manifest.h"
 #include "json/stored.h"
-#include "node/device/bundle_devices.h"
-#include "node/image/manifest.h"
-#include "node/runtime/container_paths.h"
+#include "node/api/container_paths.h"
+#include "node/runtime/bundle_devices.h"
 #include "node/runtime/run_directory.h"
-#include "node/volume/block_volumes.h"
-#include "node/volume/propagation.h"
+#include "storage/node/volumes/block_volumes.h"
+#include "storage/node/volumes/propagation.h"
 
 namespace coracle::node {
 namespace {

@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "node/pod/job_state.h"
+#include "node/host/job_state.h"
 #include "node/runtime/container_config.h"
 #include "node/runtime/runtime.h"
 #include "node/surroundings.h"
-#include "node/volume/claims.h"
+#include "storage/node/volumes/claims.h"
 
 namespace coracle::node {
 

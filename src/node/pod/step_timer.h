@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "base/assert.h"
-#include "node/step_queue.h"
+#include "node/pod/step_queue.h"
 #include "port/clock.h"
 
 namespace coracle::node {

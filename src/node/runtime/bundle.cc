@@ -12,11 +12,11 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "json/writer.h"
-#include "node/device/bundle_devices.h"
-#include "node/pod/spec.h"
+#include "node/api/spec.h"
+#include "node/api/sysctls.h"
+#include "node/runtime/bundle_devices.h"
 #include "node/runtime/confinement.h"
 #include "node/runtime/seccomp.h"
-#include "node/runtime/sysctls.h"
 #include "node/runtime/user_namespace.h"
 
 namespace coracle::node {

@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
+#include "image/api/image.h"
 #include "json/tree.h"
-#include "node/image/image.h"
-#include "node/runtime/cgroup_limits.h"
+#include "node/api/cgroup_limits.h"
+#include "node/host/users.h"
 #include "node/runtime/devices.h"
-#include "node/runtime/users.h"
-#include "node/volume/volumes.h"
+#include "storage/node/volumes/volumes.h"
 
 namespace coracle::node {
 

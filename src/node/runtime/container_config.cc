@@ -4,10 +4,10 @@
 #include <algorithm>
 
 #include "base/bytes.h"
-#include "node/device/bundle_devices.h"
+#include "node/api/container_paths.h"
 #include "node/pod/detached_pod.h"
 #include "node/runtime/bundle.h"
-#include "node/runtime/container_paths.h"
+#include "node/runtime/bundle_devices.h"
 #include "node/runtime/seccomp.h"
 
 namespace coracle::node {

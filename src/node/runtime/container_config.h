@@ -10,15 +10,15 @@
 
 #include "base/result.h"
 #include "json/tree.h"
-#include "node/device/container_devices.h"
-#include "node/machine.h"
-#include "node/node_files.h"
-#include "node/pod/pod_files.h"
+#include "node/api/cgroup_limits.h"
+#include "node/api/container_devices.h"
+#include "node/api/node_files.h"
+#include "node/api/pod_files.h"
+#include "node/api/record.h"
+#include "node/api/spec.h"
+#include "node/host/machine.h"
 #include "node/pod/pod_images.h"
-#include "node/pod/record.h"
-#include "node/pod/spec.h"
-#include "node/runtime/cgroup_limits.h"
-#include "node/volume/volumes.h"
+#include "storage/node/volumes/volumes.h"
 
 namespace coracle::node {
 

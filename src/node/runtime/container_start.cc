@@ -3,24 +3,24 @@
 
 #include <algorithm>
 
+#include "archive/rooted_path.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/sort.h"
-#include "node/device/bundle_devices.h"
-#include "node/image/lower_directories.h"
-#include "node/log_buffers.h"
-#include "node/log_links.h"
-#include "node/pod/environment.h"
-#include "node/rooted_path.h"
+#include "image/node/store/lower_directories.h"
+#include "node/api/container_paths.h"
+#include "node/host/run_share.h"
+#include "node/host/users.h"
+#include "node/logs/log_buffers.h"
+#include "node/logs/log_links.h"
 #include "node/runtime/app_armor.h"
 #include "node/runtime/bundle.h"
-#include "node/runtime/container_paths.h"
+#include "node/runtime/bundle_devices.h"
+#include "node/runtime/environment.h"
 #include "node/runtime/isolation.h"
 #include "node/runtime/kept_layer.h"
 #include "node/runtime/run_directory.h"
-#include "node/runtime/run_share.h"
 #include "node/runtime/user_namespace.h"
-#include "node/runtime/users.h"
 #include "node/runtime/writable_layer.h"
 
 namespace coracle::node {

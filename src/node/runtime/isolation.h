@@ -4,7 +4,7 @@
 
 #include "base/result.h"
 #include "json/tree.h"
-#include "node/runtime/users.h"
+#include "node/host/users.h"
 #include "port/runtime.h"
 
 namespace coracle::node {

@@ -3,8 +3,8 @@
 
 #include <memory>
 
+#include "archive/rooted_path.h"
 #include "base/bytes.h"
-#include "node/rooted_path.h"
 
 namespace coracle::node {
 namespace {

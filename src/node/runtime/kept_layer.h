@@ -8,10 +8,10 @@
 #include <string_view>
 #include <vector>
 
-#include "node/image/layer_stack.h"
+#include "archive/layer_stack.h"
 #include "node/runtime/run_directory.h"
-#include "node/volume/volumes.h"
 #include "port/sandbox.h"
+#include "storage/node/volumes/volumes.h"
 
 namespace coracle::node {
 

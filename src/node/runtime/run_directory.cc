@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "base/bytes.h"
-#include "node/remove_later.h"
+#include "node/disk/remove_later.h"
 
 namespace coracle::node {
 namespace {

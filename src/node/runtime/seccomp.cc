@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "json/writer.h"
-#include "node/machine.h"
+#include "node/host/machine.h"
 
 namespace coracle::node {
 namespace {

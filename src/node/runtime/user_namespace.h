@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "json/tree.h"
-#include "node/pod/record.h"
+#include "node/api/record.h"
 #include "port/sandbox.h"
 
 namespace coracle::node {

@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
+#include "archive/layer_stack.h"
 #include "base/result.h"
 #include "json/tree.h"
-#include "node/image/layer_stack.h"
 #include "port/disk.h"
 
 namespace coracle::node {

@@ -6,7 +6,7 @@
 #include "api/pod/pod_phase.h"
 #include "api/skim.h"
 #include "base/bytes.h"
-#include "node/pod/status.h"
+#include "node/api/status.h"
 
 namespace coracle::node {
 

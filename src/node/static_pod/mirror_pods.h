@@ -11,7 +11,7 @@
 
 #include "api/client.h"
 #include "base/backoff.h"
-#include "node/static_pod/static_manifests.h"
+#include "node/api/static_manifests.h"
 #include "port/clock.h"
 
 namespace coracle::node {

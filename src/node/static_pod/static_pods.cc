@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "json/merge.h"
-#include "node/pod/spec.h"
+#include "node/api/spec.h"
 
 namespace coracle::node {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/time.h"
-#include "node/static_pod/static_manifests.h"
+#include "node/api/static_manifests.h"
 #include "port/disk.h"
 #include "port/jobs.h"
 

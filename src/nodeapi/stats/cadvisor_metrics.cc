@@ -3,7 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/metrics.h"
-#include "node/log_links.h"
+#include "node/logs/log_links.h"
 
 namespace coracle::nodeapi {
 

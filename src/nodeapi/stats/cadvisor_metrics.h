@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "node/machine.h"
+#include "node/host/machine.h"
 #include "nodeapi/stats/node_sample.h"
 
 namespace coracle::nodeapi {

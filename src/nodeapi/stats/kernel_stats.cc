@@ -5,7 +5,7 @@
 
 #include "api/monitoring/process_metrics.h"
 #include "base/bytes.h"
-#include "node/machine.h"
+#include "node/host/machine.h"
 
 namespace coracle::nodeapi {
 

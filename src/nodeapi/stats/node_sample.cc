@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "nodeapi/stats/node_sample.h"
 
-#include "node/runtime/links.h"
+#include "network/api/links.h"
 
 namespace coracle::nodeapi {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "node/eviction/evictor.h"
-#include "node/runtime/cgroup_limits.h"
+#include "node/api/cgroup_limits.h"
+#include "node/evictor.h"
 #include "nodeapi/stats/kernel_stats.h"
 
 namespace coracle::nodeapi {

@@ -6,8 +6,8 @@
 #include "api/quantity.h"
 #include "api/skim.h"
 #include "base/bytes.h"
-#include "node/volume/claims.h"
-#include "node/volume/volume_quota.h"
+#include "node/eviction/volume_quota.h"
+#include "storage/node/volumes/claims.h"
 
 namespace coracle::nodeapi {
 

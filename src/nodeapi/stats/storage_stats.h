@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "node/eviction/evictor.h"
+#include "node/evictor.h"
 
 namespace coracle::nodeapi {
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "node/usage.h"
+#include "node/api/usage.h"
 #include "nodeapi/stats/node_sample.h"
 #include "nodeapi/stats/storage_stats.h"
 

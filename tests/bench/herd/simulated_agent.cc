@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/search.h"
 #include "cluster/instance_book.h"
-#include "cluster/join/join.h"
+#include "cluster/join.h"
 #include "pki/certificate.h"
 #include "pki/join_token.h"
 

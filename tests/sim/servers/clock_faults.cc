@@ -9,8 +9,8 @@
 #include "apiserver/auth/tokens.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "cluster/join/bootstrap_token.h"
 #include "cluster/time/clock_vote.h"
+#include "cluster/tokens/bootstrap_token.h"
 
 namespace coracle::sim {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "cluster/join/bootstrap_token.h"
+#include "cluster/tokens/bootstrap_token.h"
 #include "tests/sim/servers/clock_faults.h"
 #include "tests/sim/servers/invariants.h"
 

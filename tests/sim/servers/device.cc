@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "tests/unit/node/image/awaited_task.h"
-#include "tests/unit/node/tar_writer.h"
+#include "tests/unit/archive/tar_writer.h"
+#include "tests/unit/image/awaited_task.h"
 
 namespace coracle::sim {
 namespace {

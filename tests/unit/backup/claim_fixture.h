@@ -6,11 +6,11 @@
 
 #include <gtest/gtest.h>
 
+#include "archive/layer.h"
 #include "backup/node/capture.h"
-#include "node/image/layer.h"
 #include "port/sim/world.h"
-#include "tests/unit/node/image/string_source.h"
-#include "tests/unit/nodeapi/describe_tree.h"
+#include "tests/unit/archive/string_source.h"
+#include "tests/unit/storage/describe_tree.h"
 
 namespace coracle::backup {
 

@@ -9,7 +9,7 @@
 #include "backup/api/target.h"
 #include "backup/controller/round.h"
 #include "base/search.h"
-#include "nodeapi/volume/sync_wire.h"
+#include "storage/handler/sync_wire.h"
 #include "tests/unit/backup/claim_fixture.h"
 #include "tests/unit/backup/fake_s3.h"
 

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "port/sim/world.h"
-#include "tests/unit/node/image/string_source.h"
+#include "tests/unit/archive/string_source.h"
 
 namespace coracle::backup {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cli/archive_file.h"
+#include "cli/io/archive_file.h"
 
 #include <cstdlib>
 

@@ -3,8 +3,8 @@
 
 #include "base/search.h"
 #include "cli/help_text.h"
-#include "cli/printable.h"
-#include "cli/status_device.h"
+#include "cli/io/printable.h"
+#include "cli/io/status_device.h"
 
 namespace coracle::cli {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "base/bytes.h"
 #include "cluster/agent_identity.h"
-#include "cluster/join/bootstrap_token.h"
 #include "cluster/search/search_responder.h"
+#include "cluster/tokens/bootstrap_token.h"
 #include "port/sim/world.h"
 #include "tests/unit/node/fakes.h"
 

@@ -4,10 +4,10 @@
 
 #include "base/log.h"
 #include "cluster/identity.h"
+#include "cluster/join/key_repair.h"
 #include "cluster/join/server_join.h"
+#include "cluster/member_file.h"
 #include "cluster/network_files.h"
-#include "cluster/recovery/key_repair.h"
-#include "cluster/recovery/member_file.h"
 #include "pki/token.h"
 #include "port/sim/world.h"
 

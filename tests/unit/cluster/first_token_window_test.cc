@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cluster/join/first_token_window.h"
+#include "cluster/tokens/first_token_window.h"
 
 #include <gtest/gtest.h>
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cluster/join/join_token_correction.h"
+#include "cluster/tokens/join_token_correction.h"
 
 #include <gtest/gtest.h>
 
-#include "cluster/join/bootstrap_token.h"
+#include "cluster/tokens/bootstrap_token.h"
 #include "port/sim/world.h"
 #include "tests/unit/node/fakes.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cluster/join/name_claim.h"
+#include "cluster/name_claim.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 #include "base/bytes.h"
 #include "cluster/agent_identity.h"
 #include "cluster/identity.h"
-#include "cluster/join/join_addresses.h"
+#include "cluster/join_addresses.h"
 #include "cluster/startup/admin_kubeconfig.h"
 #include "cluster/startup/node_name.h"
 #include "cluster/startup/startup_options.h"

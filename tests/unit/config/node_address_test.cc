@@ -5,8 +5,8 @@
 
 #include "base/bytes.h"
 #include "port/sim/world.h"
+#include "tests/unit/network/fake_client.h"
 #include "tests/unit/node/fakes.h"
-#include "tests/unit/proxy/fake_client.h"
 
 namespace coracle {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "controllers/runner.h"
+#include "controllers/runner/runner.h"
 
 #include <algorithm>
 

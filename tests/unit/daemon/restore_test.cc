@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What a restored server does to the cluster of its backup, and what it keeps of later events.
-#include "cluster/recovery/restore.h"
+#include "backup/restore/restore.h"
 
 #include <gtest/gtest.h>
 
 #include "base/search.h"
-#include "cluster/recovery/member_file.h"
+#include "cluster/member_file.h"
 #include "cluster/recovery/revocations.h"
 #include "json/checksum.h"
 #include "tests/unit/daemon/simulated_cluster.h"

@@ -8,7 +8,7 @@
 #include "api/skim.h"
 #include "base/log.h"
 #include "base/search.h"
-#include "cluster/join/join.h"
+#include "cluster/join.h"
 
 namespace coracle::daemon {
 

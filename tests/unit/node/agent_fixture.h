@@ -10,11 +10,11 @@
 #include <gtest/gtest.h>
 
 #include "node/agent.h"
-#include "node/machine.h"
+#include "node/host/machine.h"
 #include "port/sim/world.h"
+#include "tests/unit/archive/tar_writer.h"
+#include "tests/unit/image/awaited_task.h"
 #include "tests/unit/node/fakes.h"
-#include "tests/unit/node/image/awaited_task.h"
-#include "tests/unit/node/tar_writer.h"
 
 namespace coracle::node {
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <gtest/gtest.h>
 
-#include "node/network/connman.h"
-#include "node/runtime/links.h"
+#include "network/api/links.h"
+#include "network/node/links/connman.h"
 #include "port/sim/world.h"
 #include "tests/unit/node/fakes.h"
 

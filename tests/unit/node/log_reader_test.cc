@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "node/log_reader.h"
+#include "node/logs/log_reader.h"
 
 #include <gtest/gtest.h>
 

@@ -5,17 +5,17 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
-#include "node/pod/environment.h"
-#include "node/pod/pod_files.h"
-#include "node/pod/spec.h"
+#include "network/api/addresses.h"
+#include "node/api/pod_files.h"
+#include "node/api/spec.h"
+#include "node/api/sysctls.h"
+#include "node/host/users.h"
 #include "node/probe/hook.h"
 #include "node/probe/probe.h"
-#include "node/runtime/addresses.h"
 #include "node/runtime/bundle.h"
-#include "node/runtime/sysctls.h"
-#include "node/runtime/users.h"
-#include "node/volume/volumes.h"
+#include "node/runtime/environment.h"
 #include "port/sim/world.h"
+#include "storage/node/volumes/volumes.h"
 #include "tests/unit/node/fakes.h"
 
 namespace coracle::node {

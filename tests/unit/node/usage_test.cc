@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "node/usage.h"
+#include "node/api/usage.h"
 
-#include "node/runtime/cgroups.h"
+#include "node/host/cgroups.h"
 #include "tests/unit/node/agent_fixture.h"
 
 namespace coracle::node {

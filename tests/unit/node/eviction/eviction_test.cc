@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A node that is short of something, pods that use more storage than they may, and what is told.
 #include "base/bytes.h"
-#include "node/eviction/pressure.h"
+#include "node/api/pressure.h"
 #include "tests/unit/node/agent_fixture.h"
 
 namespace coracle::node {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Fields of a Pod whose effect needs a full node, a restart of the daemon, or many inputs.
 #include "base/bytes.h"
-#include "node/pod/env_file.h"
+#include "node/host/users.h"
 #include "node/runtime/bundle.h"
+#include "node/runtime/env_file.h"
 #include "node/runtime/seccomp.h"
-#include "node/runtime/users.h"
 #include "tests/unit/node/agent_fixture.h"
 
 namespace coracle::node {

@@ -3,10 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
-#include "node/pod/environment.h"
-#include "node/runtime/run_share.h"
-#include "node/volume/volumes.h"
+#include "node/host/run_share.h"
+#include "node/runtime/environment.h"
 #include "port/sim/world.h"
+#include "storage/node/volumes/volumes.h"
 #include "tests/unit/node/fakes.h"
 
 namespace coracle::node {

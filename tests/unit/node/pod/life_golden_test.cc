@@ -16,9 +16,9 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
-#include "node/pod/decide.h"
-#include "node/pod/record.h"
-#include "node/pod/status.h"
+#include "node/api/decide.h"
+#include "node/api/record.h"
+#include "node/api/status.h"
 
 namespace coracle::node {
 namespace {

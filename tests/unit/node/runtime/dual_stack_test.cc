@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // An agent whose pods have an address of each family.
 #include "base/bytes.h"
-#include "node/pod/downward.h"
+#include "node/api/downward.h"
 #include "tests/unit/node/agent_fixture.h"
 
 namespace coracle::node {

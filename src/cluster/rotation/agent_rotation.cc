@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/rotation/agent_rotation.h"
+
+#include <algorithm>
+
+#include "api/kind.h"
+#include "cluster/key_set.h"
+#include "cluster/rotation_record.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+constexpr Duration kPoll = milliseconds(500);
+constexpr Duration kAnnotationRetry = seconds(3);
+
+}  // namespace
+
+AgentRotation::AgentRotation(api::Client& client,
+                             port::Clock& clock,
+                             std::string node_name,
+                             Owner& owner)
+    : client_(client),
+      clock_(clock),
+      node_name_(std::move(node_name)),
+      owner_(owner),
+      timer_(clock.timer(*this)) {
+  client_.subscribe(*this);
+}
+
+AgentRotation::~AgentRotation() {
+  client_.unsubscribe(*this);
+  client_.forget(*this);
+}
+
+void AgentRotation::check() {
+  timer_->arm(clock_.now());
+}
+
+void AgentRotation::on_change(const api::Change& change) {
+  const api::Object& node = *change.after;
+  if (&node.kind() != &api::kNode || node.name() != node_name_) return;
+  if (node_annotation(node, kWantedCaAnnotation) != node_annotation(node, kInstalledCaAnnotation))
+    check();
+}
+
+void AgentRotation::on_alarm(port::Timer&) {
+  const api::ObjectRef node = client_.state().get(api::kNode, {}, node_name_);
+  const std::string wanted = node ? node_annotation(*node, kWantedCaAnnotation) : "";
+  if (wanted.empty() || reporting_) return;
+  if (bundle_pins(owner_.saved_ca_bundle()) != wanted) {
+    const bool first = std::exchange(certificate_asked_for_, wanted) != wanted;
+    if (first || clock_.now() >= ask_again_) {
+      if (first) backoff_.reset();
+      ask_again_ = clock_.now() + backoff_.next();
+      owner_.renew_certificate();
+    }
+    return timer_->arm(ask_again_);
+  }
+  if (node_annotation(*node, kInstalledCaAnnotation) == wanted) return;
+  if (std::exchange(tokens_renewed_for_, wanted) != wanted) owner_.renew_pod_tokens();
+  if (owner_.is_renewing_pod_tokens()) return timer_->arm(clock_.now() + kPoll);
+  reporting_ = true;
+  client_.submit(annotate_node(node_name_, kInstalledCaAnnotation, wanted), *this, 0);
+}
+
+void AgentRotation::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+  reporting_ = false;
+  timer_->arm(clock_.now() + (answer ? kPoll : kAnnotationRetry));
+}
+
+}  // namespace coracle::cluster

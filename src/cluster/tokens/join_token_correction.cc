@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/tokens/join_token_correction.h"
+
+#include <string>
+#include <utility>
+
+#include "api/kind.h"
+#include "base/bytes.h"
+#include "cluster/tokens/bootstrap_token.h"
+
+namespace coracle::cluster {
+
+void JoinTokenCorrection::on_date_learned(Wall now, Duration step) {
+  if (step.ns <= 0) return;
+  estimate_ = now + step * -1;
+  step_ = step;
+  backoff_.reset();
+  on_alarm(*timer_);
+}
+
+// It looks again for a minute. A write may fail, and a leader that has not learned the date yet
+// takes a corrected token for one from the future, and moves it back.
+void JoinTokenCorrection::on_alarm(port::Timer&) {
+  correct();
+  if (backoff_.next() < minutes(1)) timer_->arm(clock_.now() + backoff_.delay());
+}
+
+void JoinTokenCorrection::correct() {
+  for (const api::ObjectRef& secret : list_token_secrets(client_.state())) {
+    json::Tree tree;
+    const BootstrapToken token = read_token_secret(secret->parse(tree));
+    if (secret->version() <= since_version_ || !token.issued || !token.expires) continue;
+    if (*token.issued > estimate_ + seconds(1) || *token.expires <= estimate_) continue;
+    json::Tree patch;
+    const json::Node data = patch.make_object().object("data");
+    data.set("coracle-issued", std::string_view(base64(rfc3339(*token.issued + step_))));
+    data.set("expiration", std::string_view(base64(rfc3339(*token.expires + step_))));
+    api::Call call;
+    call.verb = api::CallVerb::kMergePatch;
+    call.key = {&api::kSecret, std::string(kTokenNamespace), std::string(secret->name())};
+    call.body = json::write(patch.root());
+    call.expected_version = secret->version();
+    client_.submit(std::move(call), *this, 0);
+  }
+}
+
+}  // namespace coracle::cluster

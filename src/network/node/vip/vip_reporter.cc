@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "network/node/vip/vip_reporter.h"
+
+#include <algorithm>
+
+#include "api/skim.h"
+#include "base/bytes.h"
+
+namespace coracle::proxy {
+
+VipReporter::VipReporter(api::Client& client,
+                         port::Clock& clock,
+                         std::string node_name,
+                         std::string_view annotation)
+    : client_(client),
+      clock_(clock),
+      node_name_(std::move(node_name)),
+      annotation_(annotation),
+      timer_(clock.timer(*this)) {
+  client_.subscribe(*this);
+  schedule();
+}
+
+VipReporter::~VipReporter() {
+  client_.unsubscribe(*this);
+  client_.forget(*this);
+}
+
+void VipReporter::set_holding(const Ip& address, bool holds) {
+  if (holds)
+    held_.insert(address);
+  else
+    held_.extract(address);
+  schedule();
+}
+
+void VipReporter::on_change(const api::Change& change) {
+  if (&change.after->kind() == &api::kNode && change.after->name() == node_name_) schedule();
+}
+
+void VipReporter::on_answer(uint64_t, Result<api::ObjectRef>) {
+  is_writing_ = false;
+  schedule();
+}
+
+std::string VipReporter::value() const {
+  std::string text;
+  for (const Ip& address : held_)
+    text += join({text.empty() ? "" : ",", address.text()});
+  return text;
+}
+
+bool VipReporter::needs_write() const {
+  const api::ObjectRef node = client_.state().get(api::kNode, {}, node_name_);
+  return node && api::skim(node->text(), {"metadata", "annotations", annotation_}) != value();
+}
+
+void VipReporter::schedule() {
+  if (!is_writing_ && !timer_->armed() && needs_write())
+    timer_->arm(std::max(not_before_, clock_.now()));
+}
+
+void VipReporter::on_alarm(port::Timer&) {
+  if (!needs_write()) return;
+  json::Tree tree;
+  const json::Node patch = tree.make_object();
+  const json::Node annotations = patch.object("metadata").object("annotations");
+  if (held_.empty())
+    annotations.set_null(annotation_);
+  else
+    annotations.set(annotation_, value());
+  api::Call call;
+  call.verb = api::CallVerb::kMergePatch;
+  call.key = {&api::kNode, {}, node_name_};
+  call.body = json::write(patch);
+  is_writing_ = true;
+  not_before_ = clock_.now() + kInterval;
+  client_.submit(std::move(call), *this, 0);
+}
+
+}  // namespace coracle::proxy

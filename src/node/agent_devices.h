@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The node agent as the device allocator sees it.
+#pragma once
+
+#include <memory>
+
+#include "node/device/device_host.h"
+#include "node/start_gate.h"
+#include "node/status/registration.h"
+
+namespace coracle::node {
+
+std::unique_ptr<DeviceHost> make_device_host(const PodActors& pods,
+                                             const StartGate& gate,
+                                             Registration& registration);
+
+}  // namespace coracle::node
