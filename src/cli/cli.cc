@@ -130,12 +130,6 @@ int output_error() {
 
 }  // namespace
 
-Result<std::string> absolute_path(port::Disk& disk, const std::string& path) {
-  if (path.starts_with('/')) return path;
-  const auto self = TRY(disk.tree("/proc/self"));
-  return join({TRY(self->read_link("cwd")), "/", path});
-}
-
 int run_command_line(std::span<const std::string> given,
                      Environment environment,
                      const Daemon& daemon) {
@@ -162,13 +156,6 @@ int run_command_line(std::span<const std::string> given,
   static_cast<void>(std::fflush(stdout));  // so that the error is the last line
   print_error(join({"coracle ", verb->name, ": ", code.error().message, "\n"}));
   return code.error().code == Code::kBadRequest ? 2 : 1;
-}
-
-void print(std::string_view text) {
-  static_cast<void>(std::fwrite(text.data(), 1, text.size(), stdout));
-}
-void print_error(std::string_view text) {
-  static_cast<void>(std::fwrite(text.data(), 1, text.size(), stderr));
 }
 
 }  // namespace coracle::cli

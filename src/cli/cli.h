@@ -7,9 +7,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "config/config.h"
-#include "control/table.h"
-#include "port/disk.h"
+#include "cli/io/command_io.h"
 
 namespace coracle::cli {
 
@@ -28,10 +26,8 @@ int run_command_line(std::span<const std::string> given,
 Result<int> run_kubeconfig(const Arguments& arguments);
 Result<int> run_image(const Arguments& arguments);
 Result<int> run_volume(const Arguments& arguments);
-Result<int> run_update(const Arguments& arguments);
 Result<int> run_status(const Arguments& arguments);
 Result<int> run_check(const Arguments& arguments);
-Result<int> run_network(const Arguments& arguments);
 Result<int> run_logs(const Arguments& arguments);
 Result<int> run_diagnostics(const Arguments& arguments);
 Result<int> run_support_bundle(const Arguments& arguments);
@@ -41,9 +37,6 @@ Result<int> run_reset(const Arguments& arguments);
 Result<int> run_retire(const Arguments& arguments);
 Result<int> run_token(const Arguments& arguments);
 Result<int> run_node(const Arguments& arguments);
-Result<int> run_health(const Arguments& arguments);
-Result<int> run_prepare_reboot(const Arguments& arguments);
-Result<int> run_cancel_reboot(const Arguments& arguments);
 Result<int> run_credential(const Arguments& arguments);
 Result<int> run_certificate(const Arguments& arguments);
 Result<int> run_member(const Arguments& arguments);
@@ -56,10 +49,5 @@ Result<int> run_help(const Arguments& arguments);
 Result<int> run_completion(const Arguments& arguments);
 
 Result<> finish_interrupted_reset(const Config& config);  // before a daemon starts
-
-// Of a file that a person named: the daemon has another working directory.
-Result<std::string> absolute_path(port::Disk& disk, const std::string& path);
-void print(std::string_view text);        // standard output
-void print_error(std::string_view text);  // standard error
 
 }  // namespace coracle::cli

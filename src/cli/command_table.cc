@@ -6,6 +6,8 @@
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/supervisor_command.h"
+#include "network/cli/commands.h"
+#include "update/cli/commands.h"
 
 namespace coracle::cli {
 

@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/search.h"
-#include "cluster/join/server_join.h"
+#include "cluster/key_storage.h"
 #include "cluster/network_files.h"
 #include "json/checksum.h"
 #include "json/tree.h"

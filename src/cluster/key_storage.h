@@ -11,6 +11,9 @@
 
 namespace coracle::cluster {
 
+// Below the data directory; made and kept by the store (store/disk/vault.h).
+inline constexpr const char* kSecretsKeyFile = "/pki/secrets.key";
+
 class KeyStorage {
  public:
   // Each change is durable when its call returns.

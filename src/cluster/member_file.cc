@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "cluster/agent_identity.h"
-#include "cluster/join/server_join.h"
+#include "cluster/key_storage.h"
 #include "json/checksum.h"
 #include "pki/digest.h"
 #include "store/disk/damage.h"

@@ -14,7 +14,7 @@
 #include "client/cache.h"
 #include "client/memory.h"
 #include "client/needs.h"
-#include "cluster/join/server_join.h"
+#include "cluster/key_storage.h"
 #include "port/save.h"
 
 namespace coracle::cluster {

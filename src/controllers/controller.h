@@ -218,7 +218,4 @@ void wake_adopters(const News& change, const api::State& state, Keys& keys) {
   wake_adopters_of(kOwners, change, state, keys);
 }
 
-// All controllers; one row each (table.cc).
-std::span<const Controller* const> all_controllers();
-
 }  // namespace coracle::controllers

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The controllers that table.cc lists; each is defined in the file of its name.
+// The controllers that runner/table.cc lists; each is defined in the file of its name.
 #pragma once
 
 #include "controllers/controller.h"
@@ -8,9 +8,6 @@ namespace coracle::controllers {
 
 extern const Controller kReplicaSetController;
 extern const Controller kDeploymentController;
-extern const Controller kEndpointSliceController;
-extern const Controller kEndpointsController;
-extern const Controller kEndpointSliceMirroringController;
 extern const Controller kNamespaceController;
 extern const Controller kServiceAccountController;
 extern const Controller kRootCaController;
@@ -26,28 +23,12 @@ extern const Controller kStatefulSetController;
 extern const Controller kReplicationControllerController;
 extern const Controller kDaemonSetController;
 extern const Controller kPodGarbageCollector;
-extern const Controller kNodeIpamController;
-extern const Controller kServiceCidrController;
 extern const Controller kNodeTtlController;
-extern const Controller kPodEncryptionController;
 extern const Controller kClusterRoleAggregationController;
 extern const Controller kCustomResourceCleanupController;
 extern const Controller kTokenCleaner;
 extern const Controller kAutoscalerController;
-extern const Controller kVolumeBindingController;
-extern const Controller kVolumeProtectionController;
-extern const Controller kLocalPathController;
-extern const Controller kVolumeTransferController;
-extern const Controller kEphemeralVolumeController;
-extern const Controller kAttachDetachController;
-extern const Controller kReplicatedProvisioner;
-extern const Controller kReplicatedVolumeController;
-extern const Controller kPodFailoverController;
 extern const Controller kResourceClaimController;
 extern const Controller kCertificateController;
-extern const Controller kLoadBalancerController;
-extern const Controller kLoadBalancerPoolController;
-extern const Controller kLoadBalancerHolderController;
-extern const Controller kUpdateController;
 
 }  // namespace coracle::controllers

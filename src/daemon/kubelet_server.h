@@ -54,9 +54,10 @@ class KubeletServer {
   void serve_volumes(node::Agent& agent,
                      const std::string& ca_pem,
                      const pki::KeyAndCertificate& certificate) {
-    const nodeapi::VolumeHost host{agent.surroundings(), agent.volumes(), platform_.host_network(),
-                                   ca_pem, certificate};
-    auto captures = std::make_unique<backup::NodeHandler>(host, platform_.freezer());
+    const nodeapi::VolumeHost host{agent.context(),          agent.volumes(), agent.kept_data(),
+                                   platform_.host_network(), ca_pem,          certificate};
+    auto captures =
+        std::make_unique<backup::NodeHandler>(host, agent.pod_table(), platform_.freezer());
     captures_ = captures.get();
     handler_.serve_volumes(std::make_unique<nodeapi::VolumeHandler>(host), std::move(captures));
   }

@@ -122,8 +122,8 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
   start_static_pods(layout, clients.node);
   agent_ = std::make_unique<node::Agent>(*static_pods_, ports, std::move(chosen));
   agent_->use_static_pods(*static_pods_);
-  agent_->volumes().add_driver<node::ReplicatedVolumes>(port_linux::block_devices(),
-                                                        machine_.replication_filter());
+  agent_->volumes().add_driver<node::ReplicatedVolumes>(
+      agent_->kept_data(), port_linux::block_devices(), machine_.replication_filter());
   // The kubelet's path exists once on a machine, and a daemon with another cgroup is not alone.
   agent_->volumes().add_driver<node::CsiVolumes>(
       machine_.files(), port_linux::block_devices(),
@@ -149,7 +149,7 @@ void NodeSide::start_updater() {
       *client_,
       node::ImagePorts{machine_.clock(), machine_.disk(), machine_.random(), machine_.queues()},
       port_linux::plugin_host(), agent_->images(),
-      node::UpdateOptions{node_name_, agent_->surroundings().machine.boot_id,
+      node::UpdateOptions{node_name_, agent_->context().machine.boot_id,
                           config_.data_dir + "/update", config_.data_dir + "/slots.json",
                           config_.run_dir, environment_variable("PATH")});
 }

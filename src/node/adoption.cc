@@ -15,7 +15,7 @@ namespace coracle::node {
 namespace {
 
 // Whatever runs there is ended; a pod that is still to run starts anew.
-PodRecord torn_record(const Surroundings& node, const std::string& uid) {
+PodRecord torn_record(const NodeContext& node, const std::string& uid) {
   PodRecord record;
   api::for_each(node.client.state(), api::kPod, {}, [&](const api::ObjectRef& pod) {
     json::Tree tree;
@@ -27,7 +27,9 @@ PodRecord torn_record(const Surroundings& node, const std::string& uid) {
   return record;
 }
 
-void adopt_directory(Surroundings& node, const std::string& uid) {
+void adopt_directory(const PodDependencies& dependencies, const std::string& uid) {
+  NodeContext& node = dependencies.context.node;
+  PodTable& pods = dependencies.context.pods;
   const Result<std::string> text =
       read_pod_record(node.ports.disk, node.pod_directory(uid), node.pod_run_directory(uid));
   Result<PodRecord> record = text ? parse_record(*text) : Result<PodRecord>(text.error());
@@ -40,54 +42,55 @@ void adopt_directory(Surroundings& node, const std::string& uid) {
     const Result<std::vector<std::string>> files = node.ports.disk.list(node.pod_directory(uid));
     if (files && files->size() == 1) return;
   }
-  auto actor = std::make_unique<PodActor>(node, std::move(*record));
+  auto actor = std::make_unique<PodActor>(dependencies, std::move(*record));
   const api::ObjectWork work("kubelet", state,
                              {&api::kPod, actor->record().ns, actor->record().name});
-  const bool is_same_pod = pod && pod->uid() == uid && node.pods.is_ours(*pod);
+  const bool is_same_pod = pod && pod->uid() == uid && pods.is_ours(*pod);
   if (is_same_pod && !work.is_quarantined())
     actor->see(pod);
-  else if (is_same_pod || (!is_static_uid(uid) && (is_unreadable || !node.gate.is_confirmed())))
+  else if (is_same_pod || (!is_static_uid(uid) && (is_unreadable || !node.is_confirmed)))
     actor->spare();
   else
     actor->lose();
   link_logs(node, actor->record());
   actor->adopt();
-  node.pods.add(uid, std::move(actor));
+  pods.add(uid, std::move(actor));
 }
 
 }  // namespace
 
-Result<> adopt_pods(Surroundings& node) {
-  node.link_names.adopt(TRY(list_pod_links(node.ports.links, node.options.bridge)));
+Result<> adopt_pods(const PodDependencies& dependencies) {
+  const NodeContext& node = dependencies.context.node;
+  dependencies.sandbox.link_names.adopt(TRY(list_pod_links(node.ports.links, node.options.bridge)));
   const std::vector<std::string> names =
       TRY(node.ports.disk.list(node.options.data_directory + "/pods"));
   for (const std::string& uid : names)
-    adopt_directory(node, uid);
-  if (node.running.open()) return {};
+    adopt_directory(dependencies, uid);
+  if (dependencies.running.open()) return {};
   // Older releases kept only the records.
-  for (const auto& [uid, actor] : node.pods.all()) {
+  for (const auto& [uid, actor] : dependencies.context.pods.all()) {
     const PodRecord& record = actor->record();
-    if (record.phase < Phase::kStopping && !record.gone) node.running.add(uid);
+    if (record.phase < Phase::kStopping && !record.gone) dependencies.running.add(uid);
   }
   return {};
 }
 
-void remove_orphans(Surroundings& node) {
+void remove_orphans(NodeContext& node, const PodTable& pods, const PodLinkNames& link_names) {
   remove_orphaned_logs(node, node.ports.volume_queue());
   for (const std::string& uid : node.cgroups.pods()) {
-    if (node.pods.find(uid) == nullptr) node.cgroups.remove_pod(uid);
+    if (pods.find(uid) == nullptr) node.cgroups.remove_pod(uid);
   }
   if (Result<std::vector<std::string>> links =
           list_pod_links(node.ports.links, node.options.bridge)) {
-    for (const auto& [uid, actor] : node.pods.all())
-      std::erase(*links, node.link_names.name_of(uid));
+    for (const auto& [uid, actor] : pods.all())
+      std::erase(*links, link_names.name_of(uid));
     for (const std::string& link : *links)
       static_cast<void>(node.ports.links.remove_link(link));
   }
   const Result<std::vector<std::string>> runs =
       node.ports.disk.list(node.options.run_directory + "/pods");
   for (const std::string& uid : runs ? *runs : std::vector<std::string>()) {
-    if (node.pods.find(uid) == nullptr)
+    if (pods.find(uid) == nullptr)
       remove_later(node.ports.volume_queue(), node.ports.disk, node.pod_run_directory(uid));
   }
 }

@@ -3,11 +3,13 @@
 // functions block, and run only at the start.
 #pragma once
 
-#include "node/surroundings.h"
+#include "node/pod/pod_dependencies.h"
 
 namespace coracle::node {
 
-Result<> adopt_pods(Surroundings& node);
-void remove_orphans(Surroundings& node);  // once all Pods have their actors
+Result<> adopt_pods(const PodDependencies& dependencies);
+void remove_orphans(NodeContext& node,
+                    const PodTable& pods,
+                    const PodLinkNames& link_names);  // once all Pods have their actors
 
 }  // namespace coracle::node

@@ -12,82 +12,96 @@
 #include "node/agent_devices.h"
 #include "node/device/devices.h"
 #include "node/disk/private_directory.h"
+#include "storage/node/local/kept_store.h"
 
 namespace coracle::node {
+
+ImageOptions image_options(port::Disk& disk, const AgentOptions& options) {
+  return {.directory = options.data_directory + "/images",
+          .firmware_directory = options.firmware_images,
+          .import_directory = options.data_directory + "/import",
+          .platform = read_platform(disk),
+          .registries = options.registries,
+          .collection = options.image_collection,
+          .eviction = options.eviction,
+          .spare = std::make_shared<KeptStore>(disk, options)};
+}
 
 Agent::Agent(api::Client& client, const AgentPorts& ports, AgentOptions options)
     : node_(client, ports, std::move(options)) {}
 
 Agent::~Agent() {
   if (started_) node_.client.unsubscribe(*this);
+  shutdown_.reset();
+  pods_.close();  // The actors use members that are destroyed before the table.
 }
 
 Result<> Agent::start() {
   ASSERT(!started_);
   // An agent before may have left jobs.
-  node_.ports.queues.queue(port::QueueName::kPodFiles).drain();
-  for (const std::string* directory : {&node_.options.data_directory, &node_.options.run_directory})
-    TRY(make_private_directory(node_.ports.disk, *directory + "/pods"));
+  ports_.queues.queue(port::QueueName::kPodFiles).drain();
+  for (const std::string* directory : {&options_.data_directory, &options_.run_directory})
+    TRY(make_private_directory(ports_.disk, *directory + "/pods"));
   // A claim can hold set-user-ID files. A read-only disk keeps the mode of an earlier release.
-  if (const std::string storage = node_.options.storage_directory(); node_.ports.disk.stat(storage))
-    static_cast<void>(make_private_directory(node_.ports.disk, storage));
-  TRY(node_.images.open().with("open image store"));
+  if (const std::string storage = options_.storage_directory(); ports_.disk.stat(storage))
+    static_cast<void>(make_private_directory(ports_.disk, storage));
+  TRY(images_.open().with("open image store"));
   if (node_.node_ip.empty()) {
-    const Result<std::vector<port::HostAddress>> addresses = node_.ports.links.addresses();
+    const Result<std::vector<port::HostAddress>> addresses = ports_.links.addresses();
     if (addresses && !addresses->empty()) node_.node_ip = addresses->front().address.address.text();
   }
-  node_.health.check_at_start();
+  health_.check_at_start();
   watch_clock();
   node_.client.subscribe(*this);
   started_ = true;
   TickListener& ticks = *this;
-  node_.registration.start({node_.machine, node_.runtime, node_.images.store(), evictor_.pressure(),
-                            node_events_, ticks, node_.node_ip, node_.health.problem()});
-  TRY(adopt_pods(node_));
-  if (node_.options.attachments != nullptr) node_.options.attachments->start(attachment_events_);
+  registration_.start({node_.machine, runtime_, images_.store(), evictor_.pressure(), node_events_,
+                       ticks, node_.node_ip, health_.problem()});
+  TRY(adopt_pods(pod_dependencies_));
+  if (options_.attachments != nullptr) options_.attachments->start(attachment_events_);
   intake_.take_all();
-  node_.volumes.start();
-  if (node_.options.devices != nullptr)
-    node_.options.devices->start(
-        make_device_host(node_.pods.all(), node_.gate, node_.registration));
+  volumes_.start();
+  if (options_.devices != nullptr)
+    options_.devices->start(make_device_host(pods_.all(), node_, registration_));
   intake_.forget_absent_pods();
-  node_.gate.wait_for_quorum();
-  remove_orphans(node_);
-  node_.storage.look_at_all();
-  node_.kept.look_at_all();
-  node_.images.start_importing();
-  LOG(kInfo, "node: started", kv("name", node_.options.node_name),
-      kv("pods", node_.pods.all().size()), kv("images", node_.images.store().all().size()));
+  gate_.wait_for_quorum();
+  remove_orphans(node_, pods_, link_names_);
+  storage_.look_at_all();
+  kept_.look_at_all();
+  images_.start_importing();
+  LOG(kInfo, "node: started", kv("name", options_.node_name), kv("pods", pods_.all().size()),
+      kv("images", images_.store().all().size()));
   return {};
 }
 
 void Agent::confirm() {
-  if (node_.gate.is_confirmed()) return;
-  node_.gate.confirm();
+  if (node_.is_confirmed) return;
+  node_.is_confirmed = true;
+  gate_.end_wait_for_quorum();
   intake_.on_state_confirmed();
-  node_.volumes.on_volumes_changed();
-  node_.storage.look_at_all();
-  node_.kept.look_at_all();
-  if (node_.options.devices != nullptr) node_.options.devices->schedule();
+  volumes_.on_volumes_changed();
+  storage_.look_at_all();
+  kept_.look_at_all();
+  if (options_.devices != nullptr) options_.devices->schedule();
 }
 
 void Agent::shut_down(Duration grace, ShutdownListener& listener) {
   if (shutdown_ != nullptr) return;
   LOG(kInfo, "node: stopping all Pods", kv("grace", human_duration(grace)));
-  node_.health.set_shutting_down();
-  node_.gate.close();
-  shutdown_ = std::make_unique<Shutdown>(node_.ports.clock, node_.pods, grace, listener);
+  health_.set_shutting_down();
+  gate_.close();
+  shutdown_ = std::make_unique<Shutdown>(ports_.clock, pods_, grace, listener);
 }
 
 void Agent::set_runtime_problem(std::string problem) {
-  node_.health.set_runtime_problem(std::move(problem));
+  health_.set_runtime_problem(std::move(problem));
 }
 
 void Agent::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
-  node_.volumes.on_change(change);
+  volumes_.on_change(change);
   if (api::is_image_policy(object)) {
-    for (const auto& [uid, actor] : node_.pods.all())
+    for (const auto& [uid, actor] : pods_.all())
       actor->image_policy_changed();
   }
   if (&object.kind() == &api::kPod) {
@@ -96,24 +110,24 @@ void Agent::on_change(const api::Change& change) {
     if (api::wants_fast_failover(object)) choose_heartbeat();
   } else if (&object.kind() == &api::kConfigMap || &object.kind() == &api::kSecret ||
              &object.kind() == &api::kPersistentVolumeClaim) {
-    node_.pods.on_object_changed(object);
+    pods_.on_object_changed(object);
   } else if (&object.kind() == &api::kPersistentVolume) {
-    node_.pods.on_object_changed(object);
-    if (change.type != api::ChangeType::kDeleted) node_.storage.look(change.after);
-    node_.kept.on_volume_changed(change);
+    pods_.on_object_changed(object);
+    if (change.type != api::ChangeType::kDeleted) storage_.look(change.after);
+    kept_.on_volume_changed(change);
   } else if (api::is_attachment_kind(object.kind())) {
-    for (const auto& [uid, actor] : node_.pods.all())
+    for (const auto& [uid, actor] : pods_.all())
       actor->interfaces().on_definition_changed(object);
-  } else if (&object.kind() == &api::kNode && object.name() == node_.options.node_name) {
-    node_.registration.schedule();
+  } else if (&object.kind() == &api::kNode && object.name() == options_.node_name) {
+    registration_.schedule();
   }
 }
 
 void Agent::on_lease_tick() {
-  node_.health.probe();
-  if (node_.options.attachments != nullptr) node_.options.attachments->check_attached();
-  if (!node_.health.disk_blocks_callers()) {
-    if (!node_.health.has_disk_problem()) node_.images.tick();
+  health_.probe();
+  if (options_.attachments != nullptr) options_.attachments->check_attached();
+  if (!health_.disk_blocks_callers()) {
+    if (!health_.has_disk_problem()) images_.tick();
     evictor_.look();
   }
   choose_heartbeat();
@@ -123,7 +137,7 @@ void Agent::on_lease_tick() {
 }
 
 void Agent::choose_heartbeat() {
-  node_.registration.use_fast_heartbeat(std::ranges::any_of(node_.pods.all(), [](const auto& each) {
+  registration_.use_fast_heartbeat(std::ranges::any_of(pods_.all(), [](const auto& each) {
     const PodActor& actor = *each.second;
     return actor.object() && actor.record().phase < Phase::kEnded &&
            api::wants_fast_failover(*actor.object());
@@ -133,19 +147,19 @@ void Agent::choose_heartbeat() {
 // A board without a battery learns late what time it is: that ends all tokens of before at once.
 void Agent::watch_clock() {
   constexpr Duration kJump = minutes(1);
-  const Duration lead{node_.ports.clock.trusted().ns - node_.ports.clock.now().ns};
+  const Duration lead{ports_.clock.trusted().ns - ports_.clock.now().ns};
   if (std::abs((lead - clock_lead_).ns) < kJump.ns) return;
   clock_lead_ = lead;
   renew_tokens();
 }
 
 void Agent::renew_tokens() {
-  for (const auto& [uid, actor] : node_.pods.all())
+  for (const auto& [uid, actor] : pods_.all())
     actor->renew_tokens();
 }
 
 bool Agent::is_renewing_tokens() const {
-  return std::ranges::any_of(node_.pods.all(),
+  return std::ranges::any_of(pods_.all(),
                              [](const auto& pod) { return pod.second->is_renewing_tokens(); });
 }
 
@@ -153,13 +167,13 @@ bool Agent::is_renewing_tokens() const {
 // stays as long as a link has it.
 void Agent::find_ip6() {
   constexpr char kComma = ',';
-  if (!node_.options.pod_cidr.six || ip_family(node_.options.node_ip) == "IPv6") return;
-  const Result<std::vector<port::HostAddress>> addresses = node_.ports.links.addresses();
+  if (!options_.pod_cidr.six || ip_family(options_.node_ip) == "IPv6") return;
+  const Result<std::vector<port::HostAddress>> addresses = ports_.links.addresses();
   if (!addresses) return;
   const std::string four = node_.node_ip.substr(0, node_.node_ip.find(kComma));
   std::string found;
   for (const port::HostAddress& each : *addresses) {
-    if (each.link == node_.options.bridge || !each.address.is_ip6()) continue;
+    if (each.link == options_.bridge || !each.address.is_ip6()) continue;
     std::string both = join({four, ",", each.address.address.text()});
     if (both == node_.node_ip) return;
     if (found.empty()) found = std::move(both);
@@ -167,7 +181,7 @@ void Agent::find_ip6() {
   if (found.empty()) found = four;
   if (found == node_.node_ip) return;
   node_.node_ip = std::move(found);
-  node_.pods.on_node_changed();
+  pods_.on_node_changed();
 }
 
 // --- Logs and streams

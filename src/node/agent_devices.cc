@@ -12,9 +12,9 @@ namespace {
 
 class AgentDeviceHost final : public DeviceHost {
  public:
-  AgentDeviceHost(const PodActors& pods, const StartGate& gate, Registration& registration)
+  AgentDeviceHost(const PodActors& pods, const NodeContext& node, Registration& registration)
       : pods_(pods),
-        gate_(gate),
+        node_(node),
         registration_(registration) {}
 
   std::vector<api::ObjectRef> active_pods() const override {
@@ -34,7 +34,7 @@ class AgentDeviceHost final : public DeviceHost {
   // After a power cut a Pod may lack its record, and come back with the servers' state.
   bool has_ended(std::string_view uid) const override {
     const PodRecord* record = find(uid);
-    return record == nullptr ? gate_.is_confirmed() : record->phase >= Phase::kEnded;
+    return record == nullptr ? node_.is_confirmed : record->phase >= Phase::kEnded;
   }
 
   // From the moment at which it is given its devices.
@@ -64,16 +64,16 @@ class AgentDeviceHost final : public DeviceHost {
   }
 
   const PodActors& pods_;
-  const StartGate& gate_;
+  const NodeContext& node_;
   Registration& registration_;
 };
 
 }  // namespace
 
 std::unique_ptr<DeviceHost> make_device_host(const PodActors& pods,
-                                             const StartGate& gate,
+                                             const NodeContext& node,
                                              Registration& registration) {
-  return std::make_unique<AgentDeviceHost>(pods, gate, registration);
+  return std::make_unique<AgentDeviceHost>(pods, node, registration);
 }
 
 }  // namespace coracle::node

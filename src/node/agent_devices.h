@@ -5,13 +5,14 @@
 #include <memory>
 
 #include "node/device/device_host.h"
-#include "node/start_gate.h"
+#include "node/host/node_context.h"
+#include "node/pod/pod_table.h"
 #include "node/status/registration.h"
 
 namespace coracle::node {
 
 std::unique_ptr<DeviceHost> make_device_host(const PodActors& pods,
-                                             const StartGate& gate,
+                                             const NodeContext& node,
                                              Registration& registration);
 
 }  // namespace coracle::node

@@ -7,15 +7,15 @@
 namespace coracle::node {
 
 bool AttachmentEvents::has_pod(const std::string& uid) const {
-  return node_.pods.find(uid) != nullptr;
+  return pods_.find(uid) != nullptr;
 }
 
 void AttachmentEvents::on_attachment_changed(const std::string& uid) {
-  if (PodActor* pod = node_.pods.find(uid)) pod->node_changed();
+  if (PodActor* pod = pods_.find(uid)) pod->node_changed();
 }
 
 void AttachmentEvents::on_detach_failed(const std::string& uid, const std::string& message) {
-  const PodActor* pod = node_.pods.find(uid);
+  const PodActor* pod = pods_.find(uid);
   const api::ObjectRef about =
       pod != nullptr && pod->object() && !pod->record().gone
           ? pod->object()
@@ -26,7 +26,7 @@ void AttachmentEvents::on_detach_failed(const std::string& uid, const std::strin
 }
 
 void AttachmentEvents::on_attachment_lost(const std::string& uid, const std::string& reason) {
-  if (PodActor* pod = node_.pods.find(uid)) pod->restart_sandbox(reason);
+  if (PodActor* pod = pods_.find(uid)) pod->restart_sandbox(reason);
 }
 
 }  // namespace coracle::node

@@ -3,14 +3,14 @@
 #pragma once
 
 #include "network/node/cni/attachments.h"
+#include "node/host/node_context.h"
+#include "node/pod/pod_table.h"
 
 namespace coracle::node {
 
-struct Surroundings;
-
 class AttachmentEvents final : public Attachments::Listener {
  public:
-  explicit AttachmentEvents(Surroundings& node) : node_(node) {}
+  AttachmentEvents(NodeContext& node, const PodTable& pods) : node_(node), pods_(pods) {}
 
   bool has_pod(const std::string& uid) const override;
   void on_attachment_changed(const std::string& uid) override;
@@ -18,7 +18,8 @@ class AttachmentEvents final : public Attachments::Listener {
   void on_attachment_lost(const std::string& uid, const std::string& reason) override;
 
  private:
-  Surroundings& node_;
+  NodeContext& node_;
+  const PodTable& pods_;
 };
 
 }  // namespace coracle::node

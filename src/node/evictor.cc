@@ -140,7 +140,7 @@ std::vector<Shortage> Evictor::find_shortages() const {
 void Evictor::look() {
   short_of_ = find_shortages();
   const auto lacks_storage = [](const Shortage& each) { return is_storage(each.signal); };
-  if (std::ranges::any_of(short_of_, lacks_storage) && around_.kept.give_way())
+  if (std::ranges::any_of(short_of_, lacks_storage) && kept_.give_way())
     std::erase_if(short_of_, lacks_storage);
   pressure_.see(short_of_, around_.ports.clock.now());
   const bool limited = std::ranges::any_of(pods_, [&](const auto& entry) {
@@ -162,8 +162,7 @@ void Evictor::look() {
   if (!is_storage(first.signal)) {
     evict(first, {});
     if (limited) walk();
-  } else if (!around_.health.has_disk_problem() &&
-             !around_.images.free_all()) {  // or nothing gets freed
+  } else if (!health_.has_disk_problem() && !images_.free_all()) {  // or nothing gets freed
     walk();
   }
   if (!first.is_of_pods && short_of_.back().is_of_pods) evict(short_of_.back(), {});
@@ -204,7 +203,7 @@ void Evictor::on_footprints(const Footprints& footprints) {
   }
   if (is_walk_outdated_) return;
   short_of_ = find_shortages();  // removals ran before the walk
-  if (short_of_.empty() || !is_storage(short_of_.front().signal) || around_.kept.give_way()) return;
+  if (short_of_.empty() || !is_storage(short_of_.front().signal) || kept_.give_way()) return;
   if (!remove_logs_of_ended_pods(short_of_.front(), footprints))
     evict(short_of_.front(), footprints);
 }

@@ -10,18 +10,31 @@
 #include <string>
 #include <vector>
 
+#include "image/node/node_images.h"
 #include "node/api/pressure.h"
 #include "node/eviction/footprint.h"
+#include "node/host/node_context.h"
+#include "node/host/node_events.h"
+#include "node/pod/node_health.h"
 #include "node/pod/pod_actor.h"
-#include "node/surroundings.h"
+#include "node/pod/pod_table.h"
+#include "storage/node/local/kept_data.h"
 
 namespace coracle::node {
 
 class Evictor final : FootprintListener {
  public:
-  Evictor(Surroundings& around, NodeEvents& events)
+  Evictor(NodeContext& around,
+          const NodeHealth& health,
+          const PodTable& pods,
+          NodeImages& images,
+          KeptData& kept,
+          NodeEvents& events)
       : around_(around),
-        pods_(around.pods.all()),
+        health_(health),
+        images_(images),
+        kept_(kept),
+        pods_(pods.all()),
         events_(events) {}
 
   void look();
@@ -47,7 +60,10 @@ class Evictor final : FootprintListener {
                            const ContainerState& state,
                            const Footprint& footprint) const;
 
-  Surroundings& around_;
+  NodeContext& around_;
+  const NodeHealth& health_;
+  NodeImages& images_;
+  KeptData& kept_;
   const PodActors& pods_;
   NodeEvents& events_;
   Pressure pressure_;

@@ -41,9 +41,9 @@ Result<int64_t> attempt_of(json::Node pod,
 }  // namespace
 
 Result<PodActor*> PodAccess::actor_of(const api::Object& pod) const {
-  PodActor* actor = node_.pods.find(pod.uid());
+  PodActor* actor = pods_.find(pod.uid());
   if (actor == nullptr && static_pods_ != nullptr)
-    actor = node_.pods.find(static_pods_->uid_behind(pod));
+    actor = pods_.find(static_pods_->uid_behind(pod));
   if (actor != nullptr) return actor;
   return fail(Code::kNotFound, join({"pod \"", pod.name(), "\" not found on node \"",
                                      node_.options.node_name, "\""}));
@@ -70,7 +70,7 @@ Result<std::unique_ptr<api::LogStream>> PodAccess::open_log(const api::Object& p
 }
 
 bool PodAccess::may_still_write(const LogInstance& instance) const {
-  const PodActor* actor = node_.pods.find(instance.uid);
+  const PodActor* actor = pods_.find(instance.uid);
   const ContainerState* state =
       actor != nullptr ? actor->record().find(instance.container) : nullptr;
   return state != nullptr && state->alive() && state->attempt == instance.attempt;

@@ -5,8 +5,9 @@
 #include <memory>
 
 #include "api/pod/pod_logs.h"
+#include "node/host/node_context.h"
 #include "node/logs/logs.h"
-#include "node/surroundings.h"
+#include "node/pod/pod_table.h"
 
 namespace coracle::node {
 
@@ -14,7 +15,7 @@ class StaticPods;
 
 class PodAccess final : LogLife {
  public:
-  explicit PodAccess(const Surroundings& node) : node_(node) {}
+  PodAccess(const NodeContext& node, const PodTable& pods) : node_(node), pods_(pods) {}
 
   void use_static_pods(const StaticPods& pods) { static_pods_ = &pods; }
   Result<PodActor*> actor_of(const api::Object& pod) const;  // `pod` may be a mirror Pod.
@@ -25,7 +26,8 @@ class PodAccess final : LogLife {
  private:
   bool may_still_write(const LogInstance& instance) const override;
 
-  const Surroundings& node_;
+  const NodeContext& node_;
+  const PodTable& pods_;
   const StaticPods* static_pods_ = nullptr;
 };
 

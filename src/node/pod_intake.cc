@@ -37,8 +37,8 @@ void PodIntake::take_all() {
   size_t admitted = 0;
   for (const bool known : {true, false}) {
     api::for_each(node_.client.state(), api::kPod, {}, [&](const api::ObjectRef& pod) {
-      if ((node_.pods.find(pod->uid()) != nullptr) != known) return;
-      if (known || !node_.pods.is_ours(*pod) || ++admitted <= kArrivalsMax)
+      if ((pods_.find(pod->uid()) != nullptr) != known) return;
+      if (known || !pods_.is_ours(*pod) || ++admitted <= kArrivalsMax)
         take(pod);
       else
         enqueue(PodName(pod->ns(), pod->name()));
@@ -63,19 +63,19 @@ void PodIntake::enqueue_unlisted() {
 }
 
 void PodIntake::take(const api::ObjectRef& pod) {
-  PodActor* actor = node_.pods.find(pod->uid());
+  PodActor* actor = pods_.find(pod->uid());
   if (actor != nullptr && actor->object() && actor->object()->version() == pod->version()) return;
   if (actor == nullptr) end_namesakes(*pod);
-  if (actor == nullptr && !node_.pods.is_ours(*pod)) return;
+  if (actor == nullptr && !pods_.is_ours(*pod)) return;
   const api::ObjectWork work("kubelet", *pod);
   if (work.is_quarantined()) return;
   if (actor != nullptr) return actor->see(pod);
-  if (node_.gate.may_admit(*pod)) admit(pod);
+  if (dependencies_.gate.may_admit(*pod)) admit(pod);
 }
 
 // Admitting a Pod looks at all others, so many new ones are admitted in slices.
 void PodIntake::take_changed(const api::ObjectRef& pod) {
-  if (node_.pods.find(pod->uid()) != nullptr || !node_.pods.is_ours(*pod)) return take(pod);
+  if (pods_.find(pod->uid()) != nullptr || !pods_.is_ours(*pod)) return take(pod);
   end_namesakes(*pod);
   enqueue(PodName(pod->ns(), pod->name()));
 }
@@ -85,7 +85,7 @@ void PodIntake::enqueue(PodName name) {
     late_arrivals_.insert(join({name.first, "/", name.second}));
   else if (std::ranges::count(arrivals_, name) == 0)
     arrivals_.push_back(std::move(name));
-  node_.steps.add(*this);
+  dependencies_.context.steps.add(*this);
 }
 
 PodName PodIntake::next_arrival() {
@@ -104,7 +104,7 @@ PodName PodIntake::next_arrival() {
 StepQueue::Cost PodIntake::step() {
   const PodName name = next_arrival();
   if (arrivals_.empty() && unlisted_after_) enqueue_unlisted();
-  if (!arrivals_.empty()) node_.steps.add(*this);
+  if (!arrivals_.empty()) dependencies_.context.steps.add(*this);
   if (const api::ObjectRef pod = node_.client.state().get(api::kPod, name.first, name.second))
     take(pod);
   return StepQueue::Cost::kHeavy;
@@ -115,7 +115,8 @@ void PodIntake::admit(const api::ObjectRef& pod) {
   const json::Node node = pod->parse(tree);
   const bool is_over = api::has_ended(node);
   if (is_over && !pod->deleting()) return;  // ended in the life of an agent whose directory is gone
-  node_.storage.remember_used_claims(node, node_.ports.queues.queue(port::QueueName::kPodFiles));
+  dependencies_.storage.remember_used_claims(node,
+                                             node_.ports.queues.queue(port::QueueName::kPodFiles));
   PodRecord record = new_record(node, node_.ports.clock.wall());
   if (const auto started = parse_rfc3339(node["status"]["startTime"].string()))
     record.started = *started;
@@ -125,9 +126,9 @@ void PodIntake::admit(const api::ObjectRef& pod) {
   } else if (!node["status"]["startTime"]) {  // none is turned away later
     reject_unfit(*pod, node, record);
   }
-  auto actor = std::make_unique<PodActor>(node_, std::move(record));
+  auto actor = std::make_unique<PodActor>(dependencies_, std::move(record));
   actor->see(pod);
-  node_.pods.add(std::string(pod->uid()), std::move(actor));
+  pods_.add(std::string(pod->uid()), std::move(actor));
 }
 
 void PodIntake::reject_unfit(const api::Object& pod, json::Node root, PodRecord& record) {
@@ -135,7 +136,7 @@ void PodIntake::reject_unfit(const api::Object& pod, json::Node root, PodRecord&
   if (refused.message.empty()) refused = {"Evicted", evictor_.refusal(root)};
   if (refused.message.empty()) {
     Neighbours neighbours{{}, node_.options.pods_max};
-    for (const auto& [uid, actor] : node_.pods.all()) {
+    for (const auto& [uid, actor] : pods_.all()) {
       if (uses_node(*actor)) neighbours.pods.push_back(actor->object());
     }
     const api::ObjectRef node = node_.client.state().get(api::kNode, {}, node_.options.node_name);
@@ -143,7 +144,7 @@ void PodIntake::reject_unfit(const api::Object& pod, json::Node root, PodRecord&
     refused = refusal(pod, node ? node->parse(tree) : json::Node(), neighbours);
   }
   for (const std::string& uid : refused.victims)
-    node_.pods.find(uid)->preempt();
+    pods_.find(uid)->preempt();
   record.preempted = std::move(refused.victims);
   if (refused.message.empty()) return;
   record.failed = true;
@@ -155,8 +156,8 @@ void PodIntake::reject_unfit(const api::Object& pod, json::Node root, PodRecord&
 // A name has one Pod at a time, on whichever node. An unconfirmed state may still be replaying the
 // predecessors of a Pod that runs here.
 void PodIntake::end_namesakes(const api::Object& pod) {
-  if (!node_.gate.is_confirmed() || bites(Tooth::kPodsKeyedByName)) return;
-  for (const auto& [uid, actor] : node_.pods.all()) {
+  if (!node_.is_confirmed || bites(Tooth::kPodsKeyedByName)) return;
+  for (const auto& [uid, actor] : pods_.all()) {
     if (uid != pod.uid() && has_name_of(actor->record(), pod.ns(), pod.name())) actor->lose();
   }
 }
@@ -164,16 +165,16 @@ void PodIntake::end_namesakes(const api::Object& pod) {
 void PodIntake::end_deleted(const api::Object& pod) {
   if (bites(Tooth::kPodsKeyedByName) && node_.client.state().get(api::kPod, pod.ns(), pod.name()))
     return;
-  PodActor* actor = node_.pods.find(pod.uid());
+  PodActor* actor = pods_.find(pod.uid());
   if (actor != nullptr) actor->lose();
   // A Pod that could not be read is deleted without its UID.
   if (node_.client.state().lacks(api::kPod, pod.ns(), pod.name())) end_namesakes(pod);
 }
 
 void PodIntake::on_state_confirmed() {
-  ASSERT(node_.gate.is_confirmed());
+  ASSERT(node_.is_confirmed);
   const api::State& state = node_.client.state();
-  for (const auto& [uid, actor] : node_.pods.all()) {
+  for (const auto& [uid, actor] : pods_.all()) {
     const PodRecord& record = actor->record();
     const api::ObjectRef pod = state.get(api::kPod, record.ns, record.name);
     if (pod ? pod->uid() != uid : state.lacks(api::kPod, record.ns, record.name)) actor->lose();
@@ -184,10 +185,11 @@ void PodIntake::on_state_confirmed() {
 }
 
 void PodIntake::forget_absent_pods() {
-  if (!node_.gate.is_confirmed()) return;
-  const std::vector<std::string> uids(node_.running.uids().begin(), node_.running.uids().end());
+  if (!node_.is_confirmed) return;
+  const std::vector<std::string> uids(dependencies_.running.uids().begin(),
+                                      dependencies_.running.uids().end());
   for (const std::string& uid : uids) {
-    if (node_.pods.find(uid) == nullptr) node_.running.remove(uid);
+    if (pods_.find(uid) == nullptr) dependencies_.running.remove(uid);
   }
 }
 

@@ -9,13 +9,15 @@
 #include "base/packed_set.h"
 #include "node/api/static_manifests.h"
 #include "node/evictor.h"
-#include "node/surroundings.h"
+#include "node/pod/pod_dependencies.h"
 
 namespace coracle::node {
 
 class PodIntake final : StepQueue::Member {
  public:
-  PodIntake(Surroundings& node, const Evictor& evictor) : node_(node), evictor_(evictor) {}
+  PodIntake(const PodDependencies& dependencies, const Evictor& evictor)
+      : dependencies_(dependencies),
+        evictor_(evictor) {}
 
   void take_all();
   void take_changed(const api::ObjectRef& pod);
@@ -33,7 +35,9 @@ class PodIntake final : StepQueue::Member {
   void reject_unfit(const api::Object& pod, json::Node root, PodRecord& record);
   void end_namesakes(const api::Object& pod);
 
-  Surroundings& node_;
+  const PodDependencies& dependencies_;
+  NodeContext& node_ = dependencies_.context.node;
+  PodTable& pods_ = dependencies_.context.pods;
   const Evictor& evictor_;
   std::deque<PodName> arrivals_;  // Pods that wait for their admission
   PackedSet late_arrivals_;       // "NAMESPACE/NAME" of those for which arrivals_ has no room

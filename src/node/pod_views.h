@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The node's Pods as the image store and the network components see them.
+// The node's Pods as the image store, the volumes and the network components see them.
 #pragma once
 
 #include <set>
@@ -10,8 +10,9 @@
 #include "api/event_recorder.h"
 #include "image/node/node_images.h"
 #include "network/api/pod_network.h"
-#include "node/pod_table.h"
+#include "node/pod/pod_table.h"
 #include "node/status/registration.h"
+#include "storage/api/local_volume_users.h"
 
 namespace coracle::node {
 
@@ -41,6 +42,20 @@ class PodImageView final : public ImageHost {
   const api::Client& client_;
   api::EventRecorder& events_;
   const std::string node_name_;
+};
+
+class PodVolumeView final : public LocalVolumeUsers {
+ public:
+  explicit PodVolumeView(const PodTable& pods) : pods_(pods) {}
+
+ private:
+  bool has_user(std::string_view uid) const override { return pods_.find(uid) != nullptr; }
+  std::vector<api::ObjectRef> known_pods() const override;
+  bool may_use_claim(std::string_view ns, std::string_view claim) const override;
+  void on_mounts_changed(std::string_view uid) override;
+  void on_volume_lost(std::string_view uid, bool may_return) override;
+
+  const PodTable& pods_;
 };
 
 class PodNetworkView final : public NetworkedPods {

@@ -22,7 +22,7 @@ api::NodeUsage UsageReader::read() {
   usage.usage.memory_bytes = usage.usage.memory_charge;
   usage.usage.cpu_ns = cpu_time_ns(node_.ports.disk);
   usage.usage.nano_cores = meter_.rate("", usage.usage.cpu_ns, {now.ns});
-  for (const auto& [uid, actor] : node_.pods.all()) {
+  for (const auto& [uid, actor] : pods_.all()) {
     api::PodUsage pod = pod_usage(actor->record(), wall);
     if (!pod.containers.empty()) usage.pods.push_back(std::move(pod));
   }

@@ -3,19 +3,21 @@
 #pragma once
 
 #include "node/api/usage.h"
-#include "node/surroundings.h"
+#include "node/host/node_context.h"
+#include "node/pod/pod_table.h"
 
 namespace coracle::node {
 
 class UsageReader {
  public:
-  explicit UsageReader(const Surroundings& node) : node_(node) {}
+  UsageReader(const NodeContext& node, const PodTable& pods) : node_(node), pods_(pods) {}
   api::NodeUsage read();
 
  private:
   api::PodUsage pod_usage(const PodRecord& record, Wall now);
 
-  const Surroundings& node_;
+  const NodeContext& node_;
+  const PodTable& pods_;
   CpuMeter meter_;
 };
 

@@ -158,7 +158,7 @@ Result<> LogSite::begin(const http::Request& request, http::Response& response) 
   const api::ObjectRef pod = state_.get(api::kPod, parts[2], parts[3]);
   if (!pod) return fail(Code::kNotFound, join({"pod \"", parts[3], "\" not found on this node"}));
   const api::LogOptions options =
-      TRY(read_options(request, parts[4], agent_->surroundings().ports.clock.wall()));
+      TRY(read_options(request, parts[4], agent_->context().ports.clock.wall()));
   auto tail = std::make_unique<Tail>(*this, response);
   TRY(tail->reserve(budget_, pod->ns()));
   TRY(tail->open(*agent_, *pod, options));
@@ -181,7 +181,7 @@ Result<> LogSite::begin_session(const http::Request& request, http::Response& re
 
 Result<> LogSite::begin_system_log(const http::Request& request, http::Response& response) {
   if (agent_ == nullptr) return fail(Code::kUnavailable, "the node has not started yet");
-  const node::Surroundings& around = agent_->surroundings();
+  const node::NodeContext& around = agent_->context();
   if (system_logs_ == nullptr)
     system_logs_ = std::make_unique<SystemLogs>(around.ports.disk, around.ports.queues,
                                                 around.options.log_link_directory);

@@ -4,11 +4,8 @@
 #include <algorithm>
 #include <span>
 
-#include "api/conditions.h"
 #include "api/pod/claims.h"
-#include "api/pod/node_terms.h"
 #include "base/bytes.h"
-#include "storage/api/replication.h"
 
 namespace coracle::api {
 namespace {
@@ -100,30 +97,6 @@ bool is_step_of_target(json::Node old_volume, json::Node volume, std::string_vie
 
          may_target_advance(before.phase, after.phase) && is_locked == after.locks_volume() &&
          (was_locked || after.phase != TransferPhase::kVerified);
-}
-
-std::string_view unsupported_volume_type(json::Node volume) {
-  const json::Node spec = volume["spec"];
-  if (spec["volumeMode"].string() == "Block") return "block";
-  if (spec["local"] || spec["nfs"] || spec["csi"]["driver"].string() == kReplicatedDriver)
-    return {};
-  if (spec["csi"]) return "CSI";
-  if (!spec["hostPath"]) return "network";
-  // Without an affinity, each node has another directory at that path.
-  return spec["nodeAffinity"]["required"] ? "" : "unpinned hostPath";
-}
-
-bool is_served_by(json::Node volume, json::Node node) {
-  if (const std::optional<ReplicationRecord> record = replication_of(volume)) {
-    const std::string_view name = node["metadata"]["name"].string();
-    return record->is_current_on(name) &&
-           (record->primary.empty() ? is_condition_true(node["status"], "Ready")
-                                    : record->primary == name);
-  }
-  const json::Node required = volume["spec"]["nodeAffinity"]["required"];
-  const bool matches = any_term_matches(required["nodeSelectorTerms"], node);
-  if (!volume["spec"]["nfs"]) return matches;
-  return (matches || !required) && is_condition_true(node["status"], "Ready");
 }
 
 std::string_view pinned_host(json::Node volume) {

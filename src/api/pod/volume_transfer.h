@@ -77,10 +77,6 @@ void write_transfer(json::Node patch, const VolumeTransfer& transfer);
 // Whether the annotations change only by a step that `node` may take as the target.
 bool is_step_of_target(json::Node old_volume, json::Node volume, std::string_view node);
 
-// Empty if a node can read and write the files of this volume; otherwise its type, such as "CSI".
-std::string_view unsupported_volume_type(json::Node volume);
-// That Node has its files. Any ready node that an NFS volume allows can mount it.
-bool is_served_by(json::Node volume, json::Node node);
 std::string_view pinned_host(json::Node volume);  // as its node affinity names it
 bool is_movable(json::Node volume);               // The local-path provisioner made it.
 

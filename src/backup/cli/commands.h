@@ -3,7 +3,7 @@
 #pragma once
 
 #include "backup/cli/backup_source.h"
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 
 namespace coracle::cli {
 

@@ -7,6 +7,7 @@
 #include "api/skim.h"
 #include "backup/api/protocol.h"
 #include "base/search.h"
+#include "storage/api/volume_access.h"
 
 namespace coracle::backup {
 namespace {

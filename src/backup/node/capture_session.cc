@@ -42,6 +42,7 @@ Result<> CaptureSession::JobClock::check() {
 
 CaptureSession::CaptureSession(const SessionContext& context, Listener& listener)
     : host_(context.host),
+      pods_(context.pods),
       freezer_(context.freezer),
       owner_(context.owner),
       listener_(listener),
@@ -77,7 +78,7 @@ Result<> CaptureSession::open(Purpose purpose,
   purpose_ = purpose;
   volumes_ = std::move(volumes);
   freeze_limit_ = freeze_limit;
-  if (!host_.node.gate.is_confirmed())
+  if (!host_.node.is_confirmed)
     return fail(Code::kUnavailable, "the claim is not ready on its node; try again later");
   TRY(check_volumes());
   TRY(memory_.take(host_.node.ports.budget.memory, budget::reserved_owner(api::kVolumesPath),
@@ -129,13 +130,13 @@ void CaptureSession::capture() {
 }
 
 void CaptureSession::wait_for_pods() {
-  std::vector<ClaimUser> users = find_users(host_.node, volumes_);
+  std::vector<ClaimUser> users = find_users(host_.node.client.state(), pods_, volumes_);
   if (std::ranges::any_of(users,
                           [this](const ClaimUser& user) { return owner_.is_pod_paused(user.uid); }))
     return timer_->arm(host_.now() + kPodPoll);
   phase_ = Phase::kPreHooks;
   PodPause::Listener& listener = *this;
-  pause_ = std::make_unique<PodPause>(host_.node, std::move(users), listener);
+  pause_ = std::make_unique<PodPause>(host_.node, pods_, std::move(users), listener);
   pause_->run_hooks(HookPhase::kPre);
 }
 
@@ -181,8 +182,9 @@ void CaptureSession::end_pause(Result<> outcome) {
     return user.may_write && !has_paused(user.uid);
   };
   const Result<std::vector<std::string>> groups = pause_->freezer_groups();
-  if (outcome_ && (std::ranges::any_of(find_users(host_.node, volumes_), is_new) || !groups ||
-                   !std::ranges::includes(groups_, *groups)))
+  if (outcome_ &&
+      (std::ranges::any_of(find_users(host_.node.client.state(), pods_, volumes_), is_new) ||
+       !groups || !std::ranges::includes(groups_, *groups)))
     outcome_ = fail(Code::kUnavailable, "a Pod of the claim has started meanwhile; try again");
   if (outcome_) outcome_ = check_volumes();
   if (outcome_ && std::ranges::any_of(directories_, &nodeapi::ClaimDirectory::is_lost))

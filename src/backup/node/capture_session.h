@@ -23,6 +23,7 @@ class SessionOwner {
 
 struct SessionContext {
   const nodeapi::VolumeHost& host;
+  const node::PodTable& pods;
   port::Freezer& freezer;
   SessionOwner& owner;
 };
@@ -107,6 +108,7 @@ class CaptureSession final : nodeapi::ClaimDirectory::Listener, PodPause::Listen
   void end_step(Result<std::string> result);
 
   const nodeapi::VolumeHost& host_;
+  const node::PodTable& pods_;
   port::Freezer& freezer_;
   SessionOwner& owner_;
   Listener& listener_;

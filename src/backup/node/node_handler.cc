@@ -23,15 +23,17 @@ std::string_view action_of(std::string_view path) {
 
 }  // namespace
 
-NodeHandler::NodeHandler(const nodeapi::VolumeHost& host, port::Freezer& freezer)
+NodeHandler::NodeHandler(const nodeapi::VolumeHost& host,
+                         const node::PodTable& pods,
+                         port::Freezer& freezer)
     : host_(host),
-      context_{host_, freezer, *this},
+      context_{host_, pods, freezer, *this},
       timer_(host.node.ports.clock.timer(*this)) {
   host_.node.client.subscribe(*this);
   std::vector<ClaimUser> users = PodPause::take_interrupted(host_.node, freezer);
   if (users.empty()) return;
   PodPause::Listener& listener = *this;
-  interrupted_ = std::make_unique<PodPause>(host_.node, std::move(users), listener);
+  interrupted_ = std::make_unique<PodPause>(host_.node, pods, std::move(users), listener);
   timer_->arm(host_.now() + kAdoptionTime);
 }
 

@@ -23,7 +23,7 @@ class NodeHandler final : public nodeapi::ClaimContentHandler,
                           api::Feed,
                           port::Alarm {
  public:
-  NodeHandler(const nodeapi::VolumeHost& host, port::Freezer& freezer);
+  NodeHandler(const nodeapi::VolumeHost& host, const node::PodTable& pods, port::Freezer& freezer);
   ~NodeHandler() override;
   NodeHandler(const NodeHandler&) = delete;
   NodeHandler& operator=(const NodeHandler&) = delete;

@@ -10,11 +10,11 @@
 namespace coracle::backup {
 namespace {
 
-std::string paused_directory(const node::Surroundings& node) {
+std::string paused_directory(const node::NodeContext& node) {
   return node.options.run_directory + "/paused";
 }
 
-std::string freezer_group(const node::Surroundings& node, std::string_view uid) {
+std::string freezer_group(const node::NodeContext& node, std::string_view uid) {
   return node.cgroups.freezer_directory(node.cgroups.pod_path(uid));
 }
 
@@ -36,15 +36,16 @@ bool has_live_container(const node::PodActor& actor) {
 }  // namespace
 
 // A Pod whose object is unknown may use any claim of its namespace.
-std::vector<ClaimUser> find_users(const node::Surroundings& node,
+std::vector<ClaimUser> find_users(const api::State& state,
+                                  const node::PodTable& pods,
                                   std::span<const std::string> volumes) {
   std::vector<ClaimUser> users;
-  for (const auto& [uid, actor] : node.pods.all()) {
+  for (const auto& [uid, actor] : pods.all()) {
     if (!actor->uses_volumes()) continue;
     json::Tree tree;
     const json::Node pod = actor->object() ? actor->object()->parse(tree) : json::Node();
     for (const std::string& name : volumes) {
-      const api::ObjectRef volume = node.client.state().get(api::kPersistentVolume, {}, name);
+      const api::ObjectRef volume = state.get(api::kPersistentVolume, {}, name);
       if (!volume) continue;
       const std::string& ns = actor->record().ns;
       const std::string_view claim = api::skim(volume->text(), {"spec", "claimRef", "name"});
@@ -58,13 +59,17 @@ std::vector<ClaimUser> find_users(const node::Surroundings& node,
   return users;
 }
 
-PodPause::PodPause(const node::Surroundings& node, std::vector<ClaimUser> users, Listener& listener)
+PodPause::PodPause(const node::NodeContext& node,
+                   const node::PodTable& pods,
+                   std::vector<ClaimUser> users,
+                   Listener& listener)
     : node_(node),
+      pods_(pods),
       users_(std::move(users)),
       listener_(listener),
       timer_(node.ports.clock.timer(*this)) {}
 
-std::vector<ClaimUser> PodPause::take_interrupted(const node::Surroundings& node,
+std::vector<ClaimUser> PodPause::take_interrupted(const node::NodeContext& node,
                                                   port::Freezer& freezer) {
   std::vector<ClaimUser> users;
   const Result<std::vector<std::string>> uids = node.ports.disk.list(paused_directory(node));
@@ -80,7 +85,7 @@ std::vector<ClaimUser> PodPause::take_interrupted(const node::Surroundings& node
 Result<std::vector<std::string>> PodPause::freezer_groups() const {
   std::vector<std::string> groups;
   for (const ClaimUser& user : users_) {
-    const node::PodActor* actor = node_.pods.find(user.uid);
+    const node::PodActor* actor = pods_.find(user.uid);
     if (actor == nullptr || !user.may_write) continue;
     std::string group = freezer_group(node_, user.uid);
     if (node_.ports.disk.stat(group))
@@ -96,7 +101,7 @@ Result<std::vector<std::string>> PodPause::freezer_groups() const {
 
 void PodPause::set_probes_paused(bool is_paused) {
   for (const ClaimUser& user : users_) {
-    if (node::PodActor* actor = node_.pods.find(user.uid))
+    if (node::PodActor* actor = pods_.find(user.uid))
       actor->set_probes_paused(is_paused && user.may_write);
   }
 }
@@ -157,7 +162,7 @@ void PodPause::on_alarm(port::Timer&) {
       static_cast<void>(disk.make_directories(paused_directory(node_)));
       static_cast<void>(disk.write_file(join({paused_directory(node_), "/", uid}), {}, 0600));
     }
-    node::PodActor* actor = node_.pods.find(uid);
+    node::PodActor* actor = pods_.find(uid);
     if (actor != nullptr && start_hook(*actor)) return;
   }
   for (size_t i = 0; i < reached_ && !is_pre; ++i)

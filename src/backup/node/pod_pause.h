@@ -5,8 +5,9 @@
 #pragma once
 
 #include "backup/api/hooks.h"
+#include "node/host/node_context.h"
+#include "node/pod/pod_table.h"
 #include "node/probe/attempt.h"
-#include "node/surroundings.h"
 #include "port/freezer.h"
 
 namespace coracle::backup {
@@ -19,7 +20,8 @@ struct ClaimUser {
 };
 
 // The Pods of this node that may have one of these volumes mounted.
-std::vector<ClaimUser> find_users(const node::Surroundings& node,
+std::vector<ClaimUser> find_users(const api::State& state,
+                                  const node::PodTable& pods,
                                   std::span<const std::string> volumes);
 
 class PodPause final : node::Attempt::Done, port::Alarm {
@@ -32,13 +34,16 @@ class PodPause final : node::Attempt::Done, port::Alarm {
     ~Listener() = default;
   };
 
-  PodPause(const node::Surroundings& node, std::vector<ClaimUser> users, Listener& listener);
+  PodPause(const node::NodeContext& node,
+           const node::PodTable& pods,
+           std::vector<ClaimUser> users,
+           Listener& listener);
   ~PodPause() { set_probes_paused(false); }
   PodPause(const PodPause&) = delete;
   PodPause& operator=(const PodPause&) = delete;
 
   // The Pods that an earlier daemon has left between their hooks. It thaws them.
-  static std::vector<ClaimUser> take_interrupted(const node::Surroundings& node,
+  static std::vector<ClaimUser> take_interrupted(const node::NodeContext& node,
                                                  port::Freezer& freezer);
 
   const std::vector<ClaimUser>& users() const { return users_; }
@@ -55,7 +60,8 @@ class PodPause final : node::Attempt::Done, port::Alarm {
   bool start_hook(node::PodActor& actor);
   void note_failure(std::string_view cause);
 
-  const node::Surroundings& node_;
+  const node::NodeContext& node_;
+  const node::PodTable& pods_;
   const std::vector<ClaimUser> users_;
   Listener& listener_;
   const std::unique_ptr<port::Timer> timer_;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/io/json_output.h"
 
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 #include "control/control.h"
 
 namespace coracle::cli {

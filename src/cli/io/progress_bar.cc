@@ -9,7 +9,7 @@
 #include "api/commands/remote_commands.h"
 #include "archive/space_guard.h"
 #include "base/bytes.h"
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 
 namespace coracle::cli {
 namespace {

@@ -2,7 +2,7 @@
 #include "cli/io/status_device.h"
 
 #include "base/bytes.h"
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 #include "cli/io/printable.h"
 #include "cluster/foreign/kubelet_credentials.h"
 #include "cluster/startup/daemon_status.h"

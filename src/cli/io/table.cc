@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 #include "cli/io/printable.h"
 
 namespace coracle::cli {

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "base/bytes.h"
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 #include "cluster/startup/admin_kubeconfig.h"
 #include "cluster/startup/data_files.h"
 #include "cluster/startup/node_name.h"

@@ -3,7 +3,7 @@
 #include "api/ownership.h"
 #include "api/pod/pod_phase.h"
 #include "base/bytes.h"
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 #include "cli/io/pause.h"
 #include "cli/retire/retirement.h"
 #include "storage/cli/claim.h"

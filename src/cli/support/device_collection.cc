@@ -4,7 +4,7 @@
 #include <list>
 
 #include "base/bytes.h"
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 #include "cli/remote/command_call.h"
 #include "cli/remote/terminal_text.h"
 

@@ -17,9 +17,6 @@
 
 namespace coracle::cluster {
 
-// Below the data directory; made and kept by the store (store/disk/vault.h).
-inline constexpr const char* kSecretsKeyFile = "/pki/secrets.key";
-
 // All that servers share. Goes only over a connection that the token vouched for.
 struct Welcome {
   SharedKeys keys;

@@ -12,6 +12,7 @@
 #include "base/log_problems.h"
 #include "base/metrics.h"
 #include "base/search.h"
+#include "controllers/runner/table.h"
 
 namespace coracle::controllers {
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/key_codec.h"
+#include "controllers/runner/table.h"
 
 namespace coracle::controllers {
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -70,5 +71,8 @@ Result<> read_image_config(std::string_view text, Image& image);
 // Fills it in for one start of a container. It fails beyond the limits of a container.
 Result<> read_large_config(std::string_view text, Image& image);
 void drop_large_config(Image& image);
+
+// By reference, as written in the Pod. Valid until the store changes.
+using ContainerImages = std::map<std::string, const Image*, std::less<>>;
 
 }  // namespace coracle::node

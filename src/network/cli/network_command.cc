@@ -4,11 +4,11 @@
 #include <algorithm>
 
 #include "base/bytes.h"
-#include "cli/cli.h"
 #include "cli/io/json_output.h"
 #include "cli/io/pause.h"
 #include "cli/io/printable.h"
 #include "control/control.h"
+#include "network/cli/commands.h"
 #include "network/cli/network_diagnosis.h"
 #include "port/linux/check/packet_probes.h"
 

@@ -7,7 +7,7 @@
 #include "base/sort.h"
 #include "controllers/controller.h"
 #include "controllers/pods.h"
-#include "controllers/rows.h"
+#include "network/controller/rows.h"
 #include "network/controller/service_endpoints.h"
 
 namespace coracle::controllers {

@@ -9,7 +9,7 @@
 #include "controllers/census.h"
 #include "controllers/controller.h"
 #include "controllers/pods.h"
-#include "controllers/rows.h"
+#include "network/controller/rows.h"
 #include "network/controller/service_endpoints.h"
 #include "network/controller/topology_hints.h"
 

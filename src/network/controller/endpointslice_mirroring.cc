@@ -10,7 +10,7 @@
 #include "controllers/controller.h"
 #include "controllers/owners.h"
 #include "controllers/pods.h"
-#include "controllers/rows.h"
+#include "network/controller/rows.h"
 #include "network/controller/service_endpoints.h"
 
 namespace coracle::controllers {

@@ -15,8 +15,8 @@
 #include "controllers/census.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
-#include "controllers/rows.h"
 #include "network/controller/load_balancer_status.h"
+#include "network/controller/rows.h"
 #include "network/controller/service_endpoints.h"
 
 namespace coracle::controllers {

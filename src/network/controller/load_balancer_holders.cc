@@ -9,9 +9,9 @@
 #include "base/bytes.h"
 #include "base/search.h"
 #include "controllers/census.h"
-#include "controllers/rows.h"
 #include "network/api/vip_annotations.h"
 #include "network/controller/load_balancer_status.h"
+#include "network/controller/rows.h"
 
 namespace coracle::controllers {
 namespace {

@@ -12,10 +12,10 @@
 #include "base/search.h"
 #include "controllers/census.h"
 #include "controllers/owners.h"
-#include "controllers/rows.h"
 #include "network/api/balancer_annotations.h"
 #include "network/controller/address_users.h"
 #include "network/controller/load_balancer_status.h"
+#include "network/controller/rows.h"
 #include "network/controller/service_endpoints.h"
 
 namespace coracle::controllers {

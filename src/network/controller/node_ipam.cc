@@ -12,8 +12,8 @@
 #include "controllers/census.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
-#include "controllers/rows.h"
 #include "network/api/added_pod_ranges.h"
+#include "network/controller/rows.h"
 
 namespace coracle::controllers {
 

@@ -6,7 +6,7 @@
 #include "api/credential_records.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
-#include "controllers/rows.h"
+#include "network/controller/rows.h"
 
 namespace coracle::controllers {
 namespace {

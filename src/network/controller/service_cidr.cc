@@ -9,8 +9,8 @@
 #include "base/bytes.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
-#include "controllers/rows.h"
 #include "network/api/added_pod_ranges.h"
+#include "network/controller/rows.h"
 
 namespace coracle::controllers {
 

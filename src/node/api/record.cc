@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/bytes.h"
+#include "json/utf8.h"
 #include "json/writer.h"
 #include "node/api/spec.h"
 #include "pki/digest.h"
@@ -247,6 +248,15 @@ Result<PodRecord> parse_record(std::string_view text) {
 
 std::string container_id(const PodRecord& record, const ContainerState& state, int64_t attempt) {
   return hex(pki::sha256(join({record.uid, "/", state.name, "/", std::to_string(attempt)})));
+}
+
+// A message can quote a field of any size, and the status repeats it for each container. The cause
+// is at its end.
+std::string shorten_message(std::string_view message) {
+  constexpr size_t kPartBytes = 1024;
+  if (message.size() <= 2 * kPartBytes) return std::string(message);
+  const size_t tail = json::utf8_prefix(message, message.size() - kPartBytes).size();
+  return join({json::utf8_prefix(message, kPartBytes), "...", message.substr(tail)});
 }
 
 }  // namespace coracle::node

@@ -163,4 +163,7 @@ Result<PodRecord> parse_record(std::string_view text);
 // The same 64 hex digits for the same attempt, in every life of the daemon.
 std::string container_id(const PodRecord& record, const ContainerState& state, int64_t attempt);
 
+// Keeps the start and the end of a message that is too long for a status or an Event.
+std::string shorten_message(std::string_view message);
+
 }  // namespace coracle::node

@@ -49,7 +49,7 @@ uint64_t bytes_of(std::string_view quantity) {
 
 }  // namespace
 
-void add_parts(const Surroundings& around,
+void add_parts(const NodeContext& around,
                const PodRecord& record,
                json::Node pod,
                std::vector<FootprintPart>& parts) {
@@ -98,7 +98,7 @@ Footprints walk_parts(const NodeFiles& files, const std::vector<FootprintPart>& 
 
 }  // namespace
 
-void measure_footprints(const Surroundings& around,
+void measure_footprints(const NodeContext& around,
                         port::JobHandle& handle,
                         std::vector<FootprintPart> parts,
                         FootprintListener& listener) {

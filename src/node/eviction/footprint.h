@@ -13,7 +13,7 @@
 
 #include "json/tree.h"
 #include "node/api/record.h"
-#include "node/surroundings.h"
+#include "node/host/node_context.h"
 #include "port/disk.h"
 #include "port/jobs.h"
 
@@ -63,13 +63,13 @@ struct FootprintPart {
       {};  // A PersistentVolume as JSON. The job finds its directory in place of `path`.
   bool is_walked = true;
 };
-void add_parts(const Surroundings& around,
+void add_parts(const NodeContext& around,
                const PodRecord& record,
                json::Node pod,
                std::vector<FootprintPart>& parts);
 
 // Walks the parts in a job.
-void measure_footprints(const Surroundings& around,
+void measure_footprints(const NodeContext& around,
                         port::JobHandle& handle,
                         std::vector<FootprintPart> parts,
                         FootprintListener& listener);

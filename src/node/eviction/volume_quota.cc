@@ -38,7 +38,7 @@ bool is_limited_by_quota(json::Node pod, json::Node volume, json::Node persisten
          is_writable(pod, volume);
 }
 
-std::vector<FootprintPart> quota_parts(const Surroundings& around, json::Node pod) {
+std::vector<FootprintPart> quota_parts(const NodeContext& around, json::Node pod) {
   std::vector<FootprintPart> parts;
   for (const json::Node volume : pod["spec"]["volumes"]) {
     json::Tree tree;

@@ -14,7 +14,7 @@ namespace coracle::node {
 
 bool is_limited_by_quota(json::Node pod, json::Node volume, json::Node persistent_volume);
 // Such volumes that a container of the pod can write to.
-std::vector<FootprintPart> quota_parts(const Surroundings& around, json::Node pod);
+std::vector<FootprintPart> quota_parts(const NodeContext& around, json::Node pod);
 // Which of them holds too much, as a sentence; empty: none.
 std::string quota_excess(const api::State& state, json::Node pod, const Footprint& footprint);
 

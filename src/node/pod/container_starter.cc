@@ -40,19 +40,21 @@ UsedImages::Origin origin_of(const PodRecord& record) {
 }  // namespace
 
 ContainerStarter::ContainerStarter(PodContext& context,
+                                   NodeImages& images,
                                    PodSandbox& sandbox,
                                    PodStorage& storage,
                                    PodResizer& resizer,
-                                   const Tokens& tokens)
+                                   const PodVolumes& volumes)
     : context_(context),
+      node_images_(images),
       sandbox_(sandbox),
       storage_(storage),
       resizer_(resizer),
-      tokens_(tokens),
+      volumes_(volumes),
       images_(
           node_.client,
           node_.ports.clock,
-          node_.images,
+          node_images_,
           {node_.ports.disk, node_.ports.volume_queue(), context.directory(), origin_of(record_)},
           *this) {}
 
@@ -80,7 +82,7 @@ bool ContainerStarter::prepare_start(size_t index, json::Node pod) {
     state.back_off = state.image_back_off = kContainerBackoff;
   state.image = spec.node["image"].string();
   state.show_back_off_at = {};
-  const std::optional<int> live_max = node_.runtime.live_containers_max();
+  const std::optional<int> live_max = sandbox_.runtime().live_containers_max();
   if (live_max && std::ranges::count_if(record_.containers, &ContainerState::alive) >= *live_max) {
     refuse_start(state, "CreateContainerError",
                  join({"the Pod has reached the limit of ", std::to_string(*live_max),
@@ -109,8 +111,8 @@ bool ContainerStarter::prepare_start(size_t index, json::Node pod) {
   state.not_before = context_.now();
   context_.steps.mark_heavy();
   preparing_container_ = state.name;
-  context_.jobs.submit(make_start_job({node_, pod, record_, context_.place(), tokens_.all()},
-                                      std::move(start), *this));
+  context_.jobs.submit(
+      make_start_job(volumes_.setup_request(pod), node_images_.store(), std::move(start), *this));
   return false;
 }
 

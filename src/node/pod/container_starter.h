@@ -9,23 +9,25 @@
 #include <string_view>
 #include <vector>
 
+#include "image/node/node_images.h"
 #include "node/pod/pod_context.h"
 #include "node/pod/pod_images.h"
 #include "node/pod/pod_sandbox.h"
 #include "node/pod/pod_storage.h"
+#include "node/pod/pod_volumes.h"
 #include "node/pod/resize.h"
 #include "node/pod/setup_jobs.h"
-#include "storage/node/volumes/tokens.h"
 
 namespace coracle::node {
 
 class ContainerStarter final : StartJobListener, PodImagesListener {
  public:
   ContainerStarter(PodContext& context,
+                   NodeImages& images,
                    PodSandbox& sandbox,
                    PodStorage& storage,
                    PodResizer& resizer,
-                   const Tokens& tokens);
+                   const PodVolumes& volumes);
 
   bool start(size_t index, json::Node pod);
   void show_image_back_off(size_t index);
@@ -68,12 +70,13 @@ class ContainerStarter final : StartJobListener, PodImagesListener {
                       std::string_view container) override;
 
   PodContext& context_;
-  Surroundings& node_ = context_.node;
+  NodeImages& node_images_;
+  NodeContext& node_ = context_.node;
   PodRecord& record_ = context_.record;
   PodSandbox& sandbox_;
   PodStorage& storage_;
   PodResizer& resizer_;
-  const Tokens& tokens_;
+  const PodVolumes& volumes_;
   PodImages images_;
   std::string preparing_container_;  // while a job prepares its start
   std::optional<PreparedStart> prepared_start_;

@@ -48,7 +48,7 @@ class ContainerTracker {
   void confirm_adopted();
 
   PodContext& context_;
-  Surroundings& node_ = context_.node;
+  NodeContext& node_ = context_.node;
   PodRecord& record_ = context_.record;
   PodSandbox& sandbox_;
   ContainerLifecycle& lifecycle_;

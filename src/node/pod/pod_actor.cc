@@ -29,8 +29,9 @@ constexpr Duration kQuietRestart = seconds(1);  // a kubelet looks at its contai
 
 }  // namespace
 
-PodActor::PodActor(Surroundings& node, PodRecord record)
-    : context_(node, std::move(record), *this) {
+PodActor::PodActor(const PodDependencies& dependencies, PodRecord record)
+    : dependencies_(dependencies),
+      context_(dependencies.context, std::move(record), *this) {
   recall_start();
   record_.stopping_since = context_.now();
   for (ContainerState& state : record_.containers)
@@ -179,7 +180,7 @@ void PodActor::shut_down(Mono deadline) {
 }
 
 void PodActor::flush_record() {
-  if (record_.phase != Phase::kRemoved && !node_.health.disk_blocks_callers())
+  if (record_.phase != Phase::kRemoved && !context_.health.disk_blocks_callers())
     context_.writer.flush();
 }
 
@@ -206,7 +207,7 @@ StepQueue::Cost PodActor::step() {
   containers_.begin_step();
   starter_.begin_step();
 
-  const bool may_write = !node_.health.disk_blocks_callers();
+  const bool may_write = !context_.health.disk_blocks_callers();
   if (may_write) runs_.update_entry(pod);
   blocked_ = runs_.waits_for_sync();
   const bool may_decide =
@@ -225,7 +226,8 @@ StepQueue::Cost PodActor::step() {
   if (pod && !record_.gone && !blocked_) reporter_.write_status(pod, status_not_before());
   lifecycle_.end_step();
   containers_.end_step();
-  if ((record_.gone || record_.reason == kPreemptedReason) && !blocked_) node_.pods.on_pod_over();
+  if ((record_.gone || record_.reason == kPreemptedReason) && !blocked_)
+    context_.pods.on_pod_over();
   return context_.steps.end_step();
 }
 
@@ -246,7 +248,7 @@ void PodActor::replace_former_address() {
   if (record_.phase == Phase::kNew) {
     sandbox_.release_address();
     record_.last_ip.reset();
-  } else if (node_.gate.is_confirmed()) {
+  } else if (node_.is_confirmed) {
     restart_sandbox(
         join({"The address ", record_.ip->text(), " is no longer in this node's Pod range"}));
   }
@@ -293,7 +295,7 @@ bool PodActor::perform(const Action& action, json::Node pod) {
     case ActionType::kStop:
       // A container that is to be restarted stays, as long as it could not start again.
       if (record_.phase == Phase::kRunning && !record_.shutdown_by &&
-          node_.health.has_disk_problem())
+          context_.health.has_disk_problem())
         return false;
       if (!lifecycle_.has_turn_to_stop(action.container, pod)) return false;
       lifecycle_.stop(action.container, pod);
@@ -334,8 +336,8 @@ bool PodActor::perform_start(const Action& action, json::Node pod) {
 }
 
 bool PodActor::may_start() {
-  if (node_.health.has_disk_problem()) return false;
-  const StartPermit permit = node_.gate.permit(record_);
+  if (context_.health.has_disk_problem()) return false;
+  const StartPermit permit = dependencies_.gate.permit(record_);
   if (permit == StartPermit::kOffline) volumes_.tokens().allow_placeholders();
   starter_.set_offline(permit == StartPermit::kOffline);
   blocked_ = permit == StartPermit::kWait || !has_boot_turn();
@@ -344,7 +346,8 @@ bool PodActor::may_start() {
 
 bool PodActor::has_boot_turn() {
   if (!boot_turn_ || is_critical()) return true;
-  const std::optional<Mono> until = node_.boot_pacer.wait_until(*boot_turn_, context_.now());
+  const std::optional<Mono> until =
+      dependencies_.boot_pacer.wait_until(*boot_turn_, context_.now());
   if (until) context_.wake(*until);
   return !until;
 }
@@ -353,7 +356,7 @@ bool PodActor::has_boot_turn() {
 // get theirs shortly before they can use it.
 bool PodActor::has_sandbox_turn() {
   const auto is_counted = [](const auto& each) { return each.second->is_in_transit(); };
-  if (std::ranges::count_if(node_.pods.all(), is_counted) < kPodsInTransitMax || is_critical())
+  if (std::ranges::count_if(context_.pods.all(), is_counted) < kPodsInTransitMax || is_critical())
     return true;
   context_.wake(context_.now() + kTransitPoll);
   return false;
@@ -396,7 +399,7 @@ void PodActor::move(Phase to) {
   if (to >= Phase::kStopping) starter_.cancel_pulls();
   if (to == Phase::kEnded) {
     for (const ContainerState& state : record_.containers)
-      node_.images.mark_used(state.image_id);
+      dependencies_.images.mark_used(state.image_id);
   }
   if (to == Phase::kRunning) record_.last_ip = record_.ip;
   if (to == Phase::kRemoved && !sandbox_.exists()) needs_clean_up_ = true;
@@ -415,7 +418,7 @@ bool PodActor::prepare_sandbox(json::Node pod) {
     context_.warn("SysctlForbidden", sysctl);
     return true;
   }
-  Result<> supported = node_.runtime.check_supported(pod);
+  Result<> supported = sandbox_.runtime().check_supported(pod);
   if (supported) supported = interfaces_.check(pod);
   if (!supported) {
     fail_creation(supported.error().message);
@@ -502,7 +505,7 @@ void PodActor::on_container(const ContainerStatus& status) {
   containers_.on_status(status);
   if (!boot_turn_) return;
   boot_turn_.reset();
-  node_.boot_pacer.on_started();
+  dependencies_.boot_pacer.on_started();
 }
 
 // The sandbox of an earlier daemon answers, and the pod is known.
@@ -561,7 +564,7 @@ void PodActor::clean_up() {
   ASSERT(record_.phase == Phase::kRemoved);
   sandbox_.release_all();
   storage_.remove_all();
-  context_.jobs.then([this] { node_.pods.on_pod_over(); });
+  context_.jobs.then([this] { context_.pods.on_pod_over(); });
 }
 
 }  // namespace coracle::node

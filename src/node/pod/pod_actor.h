@@ -18,6 +18,7 @@
 #include "node/pod/container_starter.h"
 #include "node/pod/container_tracker.h"
 #include "node/pod/pod_context.h"
+#include "node/pod/pod_dependencies.h"
 #include "node/pod/pod_interfaces.h"
 #include "node/pod/pod_probes.h"
 #include "node/pod/pod_reporter.h"
@@ -31,7 +32,7 @@ namespace coracle::node {
 
 class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
  public:
-  PodActor(Surroundings& node, PodRecord record);
+  PodActor(const PodDependencies& dependencies, PodRecord record);
 
   void see(api::ObjectRef pod);     // its newest form
   void lose();                      // it is no longer in the API
@@ -109,17 +110,18 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   void on_container(const ContainerStatus& status) override;
   void on_sandbox_lost(const SandboxLoss& loss) override;
 
+  const PodDependencies& dependencies_;
   PodContext context_;
-  Surroundings& node_ = context_.node;
+  NodeContext& node_ = context_.node;
   PodRecord& record_ = context_.record;
-  PodSandbox sandbox_{context_, *this};
+  PodSandbox sandbox_{context_, dependencies_.sandbox, *this};
   PodInterfaces interfaces_{context_};
   PodStorage storage_{context_};
-  PodVolumes volumes_{context_};
+  PodVolumes volumes_{context_, dependencies_.volumes, dependencies_.storage};
   PodResizer resizer_{context_};
-  RunTracker runs_{context_};
+  RunTracker runs_{context_, dependencies_.running};
   PodProbes probes_{context_, sandbox_};
-  ContainerStarter starter_{context_, sandbox_, storage_, resizer_, volumes_.tokens()};
+  ContainerStarter starter_{context_, dependencies_.images, sandbox_, storage_, resizer_, volumes_};
   ContainerLifecycle lifecycle_{context_, sandbox_, probes_};
   ContainerTracker containers_{context_, sandbox_, lifecycle_, storage_, runs_};
   PodReporter reporter_{context_, interfaces_};

@@ -21,7 +21,7 @@ Place PodContext::place() const {
 // finds what it did.
 void PodContext::save() {
   if (record.phase == Phase::kRemoved || record.foreign || record.name.empty()) return;
-  if (!node.health.disk_blocks_callers()) writer.save(object);
+  if (!health.disk_blocks_callers()) writer.save(object);
 }
 
 std::string PodContext::field_path(std::string_view container) const {
@@ -52,15 +52,6 @@ void PodContext::warn(std::string_view reason,
 void PodContext::fail_sandbox(std::string_view reason, const std::string& message) {
   record.retry_at = now() + record.retry_backoff.next();
   warn(reason, message);
-}
-
-// A message can quote a field of any size, and the status repeats it for each container. The cause
-// is at its end.
-std::string shorten_message(std::string_view message) {
-  constexpr size_t kPartBytes = 1024;
-  if (message.size() <= 2 * kPartBytes) return std::string(message);
-  const size_t tail = json::utf8_prefix(message, message.size() - kPartBytes).size();
-  return join({json::utf8_prefix(message, kPartBytes), "...", message.substr(tail)});
 }
 
 }  // namespace coracle::node

@@ -30,9 +30,6 @@ class PodImagesListener {
   ~PodImagesListener() = default;
 };
 
-// By reference, as written in the Pod. Valid until the store changes.
-using ContainerImages = std::map<std::string, const Image*, std::less<>>;
-
 struct EnsuredImages {
   enum class State : uint8_t { kReady, kPulling, kFailed };
   State state = State::kReady;

@@ -43,12 +43,12 @@ void PodMounts::refresh(json::Node pod) {
 }
 
 void PodMounts::release() {
-  node_.volumes.release(record_.uid);
-  report("FailedUnmount", node_.volumes.check_released(record_.uid));
+  volumes_.release(record_.uid);
+  report("FailedUnmount", volumes_.check_released(record_.uid));
 }
 
 bool PodMounts::is_releasing() const {
-  const Result<> released = node_.volumes.check_released(record_.uid);
+  const Result<> released = volumes_.check_released(record_.uid);
   return !released && is_waiting(released.error());
 }
 
@@ -60,8 +60,7 @@ Result<> PodMounts::set_up_all(json::Node pod) {
     json::Tree tree;
     const Result<VolumeSource> source = volume_source(node_.client.state(), pod, volume, tree);
     if (!source || !source->spec()["csi"] || unused.contains(*source)) continue;
-    Result<> mounted =
-        node_.volumes.set_up(record_.uid, {*source, pod, &tokens_, !node_.gate.is_confirmed()});
+    Result<> mounted = volumes_.set_up(record_.uid, {*source, pod, &tokens_, !node_.is_confirmed});
     if (!mounted && (all || is_waiting(all.error())))
       all = explain_set_up(source->name(), std::move(mounted));
   }

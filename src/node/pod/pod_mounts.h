@@ -7,20 +7,24 @@
 #include <string_view>
 
 #include "node/pod/pod_context.h"
+#include "storage/node/drivers/node_volumes.h"
 #include "storage/node/volumes/tokens.h"
 
 namespace coracle::node {
 
 class PodMounts {
  public:
-  PodMounts(PodContext& context, Tokens& tokens) : context_(context), tokens_(tokens) {}
+  PodMounts(PodContext& context, NodeVolumes& volumes, Tokens& tokens)
+      : context_(context),
+        volumes_(volumes),
+        tokens_(tokens) {}
 
   // Before the sandbox. False: not yet, and the record says when to try again.
   bool set_up(json::Node pod);
   void on_changed();
   void refresh(json::Node pod);  // while the Pod runs
   void release();                // once nothing of the Pod uses them; it may be repeated
-  bool is_released() const { return node_.volumes.check_released(record_.uid).has_value(); }
+  bool is_released() const { return volumes_.check_released(record_.uid).has_value(); }
   bool is_releasing() const;  // not released yet, and nothing has failed
 
  private:
@@ -28,7 +32,8 @@ class PodMounts {
   void report(std::string_view reason, const Result<>& outcome);
 
   PodContext& context_;
-  Surroundings& node_ = context_.node;
+  NodeVolumes& volumes_;
+  NodeContext& node_ = context_.node;
   PodRecord& record_ = context_.record;
   Tokens& tokens_;
   bool has_changed_ = true;

@@ -65,7 +65,7 @@ void PodProbes::on_probe(size_t container, ProbeType type, bool healthy) {
   const auto tree = context_.tree();
   const json::Node pod = tree->root;
   // The runtime cannot run a command meanwhile, which says nothing about the container.
-  if (!healthy && (node_.health.disk_blocks_callers() || !node_.runtime.is_connected()) &&
+  if (!healthy && (context_.health.disk_blocks_callers() || !sandbox_.runtime().is_connected()) &&
       !state.stopped_at && containers_of(pod)[container].node[probe_field(type)]["exec"]) {
     stop(container);
     start(container, pod);

@@ -28,7 +28,7 @@ class PodReporter final : api::Caller {
 
   PodContext& context_;
   const PodInterfaces& interfaces_;
-  Surroundings& node_ = context_.node;
+  NodeContext& node_ = context_.node;
   PodRecord& record_ = context_.record;
   bool status_pending_ = false;
   bool sends_networks_ = false;  // The last patch has the annotation network-status.

@@ -21,30 +21,31 @@ constexpr size_t kKernelHostnameMax = 64;
 
 }  // namespace
 
-PodSandbox::PodSandbox(PodContext& context, SandboxListener& listener)
+PodSandbox::PodSandbox(PodContext& context, const Shared& shared, SandboxListener& listener)
     : context_(context),
+      shared_(shared),
       listener_(listener) {
-  if (record_.ip) node_.addresses.claim(*record_.ip);
+  if (record_.ip) shared_.addresses.claim(*record_.ip);
 }
 
 template <class Next>
 void PodSandbox::remove_link(Next next) {
-  const auto remove = [&links = node_.ports.links, name = node_.link_names.release(record_.uid)] {
+  const auto remove = [&links = node_.ports.links, name = shared_.link_names.release(record_.uid)] {
     return links.remove_link(name);
   };
-  node_.link_removals->submit(link_removal_, port::make_job(port::IfCancelled::kRun, remove,
-                                                            [next](const Result<>&) { next(); }));
+  shared_.link_removals.submit(link_removal_, port::make_job(port::IfCancelled::kRun, remove,
+                                                             [next](const Result<>&) { next(); }));
 }
 
 // --- The life cycle
 
 Result<> PodSandbox::reserve(json::Node pod, PreparedVolumes volumes) {
   const bool on_host = pod["spec"]["hostNetwork"].boolean();
-  if (!on_host && !record_.ip) record_.ip = node_.addresses.take();
+  if (!on_host && !record_.ip) record_.ip = shared_.addresses.take();
   if (!on_host && !record_.ip)
     return fail(Code::kUnavailable,
                 "no free address in " + node_.options.pod_cidr.primary().text());
-  record_.ip6 = record_.ip ? node_.addresses.ip6_of(*record_.ip) : std::nullopt;
+  record_.ip6 = record_.ip ? shared_.addresses.ip6_of(*record_.ip) : std::nullopt;
   for (const std::string& problem : volumes.propagation_problems)
     context_.warn("MountPropagation", problem);
   const std::string hostname = kernel_hostname(pod, node_.options.cluster_domain);
@@ -92,7 +93,7 @@ Result<> PodSandbox::create(json::Node pod) {
                        .cgroup_path = node_.cgroups.pod_path(record_.uid),
                        .mounts = std::exchange(mounts_, {})};
   if (record_.ip && !pod["spec"]["hostNetwork"].boolean()) config.addresses = link().addresses;
-  sandbox_ = TRY(node_.runtime.create(config, listener_));
+  sandbox_ = TRY(shared_.runtime.create(config, listener_));
   state_ = State::kCreating;
   return {};
 }
@@ -115,7 +116,7 @@ Result<> PodSandbox::adopt() {
   ASSERT(state_ == State::kNone);
   state_ = State::kAdopting;
   is_adopting_ = true;
-  sandbox_ = TRY(node_.runtime.adopt(record_.uid, context_.directories(), listener_));
+  sandbox_ = TRY(shared_.runtime.adopt(record_.uid, context_.directories(), listener_));
   return {};
 }
 
@@ -169,26 +170,26 @@ void PodSandbox::begin_step() {
 // --- Address, link and control group
 
 bool PodSandbox::has_foreign_address() const {
-  return record_.ip && !node_.addresses.contains(*record_.ip);
+  return record_.ip && !shared_.addresses.contains(*record_.ip);
 }
 
 void PodSandbox::release_address() {
-  if (record_.ip) node_.addresses.release(*record_.ip);
+  if (record_.ip) shared_.addresses.release(*record_.ip);
   record_.ip.reset();
 }
 
 void PodSandbox::release_all() {
   ASSERT(!exists());
   node_.cgroups.remove_pod(record_.uid);
-  remove_link([this] { node_.pods.on_pod_over(); });
+  remove_link([this] { context_.pods.on_pod_over(); });
   release_address();
   context_.steps.mark_heavy();
 }
 
 port::PodLink PodSandbox::link() const {
   ASSERT(record_.ip);
-  return {network_namespace(), node_.link_names.name_of(record_.uid), node_.options.bridge,
-          node_.addresses.of_pod(*record_.ip, record_.ip6)};
+  return {network_namespace(), shared_.link_names.name_of(record_.uid), node_.options.bridge,
+          shared_.addresses.of_pod(*record_.ip, record_.ip6)};
 }
 
 std::string PodSandbox::network_namespace() const {
@@ -266,7 +267,7 @@ Result<std::unique_ptr<port::Command>> PodSandbox::run_in(size_t container,
                                                           port::CommandEvents& events) {
   if (sandbox_ == nullptr || container >= record_.containers.size())
     return fail(Code::kUnavailable, "the container is not running");
-  if (node_.health.disk_blocks_callers())  // crun would hang beyond the reach of SIGKILL
+  if (context_.health.disk_blocks_callers())  // crun would hang beyond the reach of SIGKILL
     return fail(Code::kUnavailable, "the data disk of the node does not respond");
   const ContainerState& state = record_.containers[container];
   return counted(

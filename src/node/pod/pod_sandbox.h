@@ -14,6 +14,8 @@
 #include <vector>
 
 #include "api/pod/pod_streams.h"
+#include "network/api/addresses.h"
+#include "network/api/links.h"
 #include "node/pod/pod_context.h"
 #include "node/pod/setup_jobs.h"
 #include "node/probe/attempt.h"
@@ -24,7 +26,16 @@ namespace coracle::node {
 class PodSandbox final : CommandRunner {
  public:
   // The listener passes the runtime's events on to on_ready() and on_lost().
-  PodSandbox(PodContext& context, SandboxListener& listener);
+  struct Shared {  // with the other sandboxes of the node
+    Runtime& runtime;
+    Addresses& addresses;
+    PodLinkNames& link_names;
+    port::JobQueue& link_removals;
+  };
+
+  PodSandbox(PodContext& context, const Shared& shared, SandboxListener& listener);
+
+  Runtime& runtime() const { return shared_.runtime; }
 
   // --- The life cycle
   Result<> reserve(json::Node pod, PreparedVolumes volumes);  // takes an address
@@ -96,7 +107,8 @@ class PodSandbox final : CommandRunner {
                                                 port::CommandEvents& events) override;
 
   PodContext& context_;
-  Surroundings& node_ = context_.node;
+  const Shared& shared_;
+  NodeContext& node_ = context_.node;
   PodRecord& record_ = context_.record;
   SandboxListener& listener_;
   State state_ = State::kNone;

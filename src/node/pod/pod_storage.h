@@ -26,7 +26,7 @@ class PodStorage {
   void remove_bundle(const std::string& name);
 
   PodContext& context_;
-  Surroundings& node_ = context_.node;
+  NodeContext& node_ = context_.node;
   PodRecord& record_ = context_.record;
   bool keeps_logs_ = true;
 };

@@ -20,8 +20,10 @@ bool has_external_volume(json::Node pod) {
 
 }  // namespace
 
-PodVolumes::PodVolumes(PodContext& context)
+PodVolumes::PodVolumes(PodContext& context, NodeVolumes& volumes, LocalStorage& storage)
     : context_(context),
+      node_volumes_(volumes),
+      local_storage_(storage),
       tokens_(node_.client,
               node_.ports.clock,
               *this,
@@ -48,8 +50,7 @@ std::optional<PreparedVolumes> PodVolumes::prepare(json::Node pod) {
 void PodVolumes::submit_job(json::Node pod) {
   is_preparing_ = true;
   if (!has_external_volume(pod) || context_.jobs.is_isolated())
-    return context_.jobs.submit(
-        make_volume_job({node_, pod, record_, context_.place(), tokens_.all()}, *this));
+    return context_.jobs.submit(make_volume_job(setup_request(pod), *this));
   context_.jobs.then([this] {
     is_preparing_ = false;
     if (!context_.jobs.is_pending()) context_.jobs.isolate();
@@ -63,7 +64,7 @@ void PodVolumes::isolate_jobs(json::Node pod) {
 
 void PodVolumes::on_volumes_prepared(PreparedVolumes volumes) {
   is_preparing_ = false;
-  if (volumes.has_new_claims) node_.storage.look_at_all();
+  if (volumes.has_new_claims) local_storage_.look_at_all();
   prepared_ = std::move(volumes);
   context_.schedule();
 }
@@ -77,6 +78,10 @@ bool PodVolumes::are_ready(const PreparedVolumes& volumes, json::Node pod) {
   if (ensure_room(pod) && owner_.ensure(pod, volumes.group_volumes)) return true;
   record_.retry_at = context_.now() + seconds(30);  // or when the walk is over
   return false;
+}
+
+SetupRequest PodVolumes::setup_request(json::Node pod) const {
+  return {node_, pod, record_, context_.place(), tokens_.all(), node_volumes_.mounted(record_.uid)};
 }
 
 void PodVolumes::on_tokens(bool ok, std::string_view why) {

@@ -11,6 +11,7 @@
 #include "node/pod/pod_context.h"
 #include "node/pod/pod_mounts.h"
 #include "node/pod/setup_jobs.h"
+#include "storage/node/local/local_storage.h"
 #include "storage/node/local/volume_owner.h"
 #include "storage/node/volumes/tokens.h"
 
@@ -18,7 +19,7 @@ namespace coracle::node {
 
 class PodVolumes final : VolumeJobListener, TokenListener, OwnerListener, FootprintListener {
  public:
-  explicit PodVolumes(PodContext& context);
+  PodVolumes(PodContext& context, NodeVolumes& volumes, LocalStorage& storage);
 
   // Without a result, either is_preparing() is true or the record says when to try again.
   std::optional<PreparedVolumes> prepare(json::Node pod);
@@ -34,6 +35,7 @@ class PodVolumes final : VolumeJobListener, TokenListener, OwnerListener, Footpr
 
   PodMounts& mounts() { return mounts_; }
   const PodMounts& mounts() const { return mounts_; }
+  SetupRequest setup_request(json::Node pod) const;
   Tokens& tokens() { return tokens_; }
   const Tokens& tokens() const { return tokens_; }
 
@@ -48,10 +50,12 @@ class PodVolumes final : VolumeJobListener, TokenListener, OwnerListener, Footpr
   void on_footprints(const Footprints& footprints) override;
 
   PodContext& context_;
-  Surroundings& node_ = context_.node;
+  NodeVolumes& node_volumes_;
+  LocalStorage& local_storage_;
+  NodeContext& node_ = context_.node;
   PodRecord& record_ = context_.record;
   Tokens tokens_;
-  PodMounts mounts_{context_, tokens_};
+  PodMounts mounts_{context_, node_volumes_, tokens_};
   VolumeOwner owner_;
   port::JobHandle counts_;  // of the volumes with a quota
   bool has_room_ = false;   // in them, at the last count

@@ -75,7 +75,7 @@ RecordWriter::Loops RecordWriter::find_loops(const api::ObjectRef& pod) const {
   if (!pod || record_.phase != Phase::kRunning || record_.shutdown_by ||
       std::ranges::none_of(record_.containers, has_layer))
     return {};
-  const auto tree = around_.pod_trees.get(pod);
+  const auto tree = trees_.get(pod);
   const json::Node parsed = tree->root;
   PodRecord reduced = record_;
   Loops loops;

@@ -8,15 +8,17 @@
 
 #include "api/object.h"
 #include "node/api/record.h"
+#include "node/host/node_context.h"
 #include "node/pod/pod_jobs.h"
-#include "node/surroundings.h"
+#include "node/pod/pod_tree_cache.h"
 
 namespace coracle::node {
 
 class RecordWriter {
  public:
-  RecordWriter(Surroundings& around, PodJobs& jobs, const PodRecord& record)
+  RecordWriter(NodeContext& around, PodTreeCache& trees, PodJobs& jobs, const PodRecord& record)
       : around_(around),
+        trees_(trees),
         jobs_(jobs),
         record_(record),
         saved_phase_(record.phase) {}
@@ -33,7 +35,8 @@ class RecordWriter {
   bool is_looping(json::Node pod, size_t container) const;
   void submit();
 
-  Surroundings& around_;
+  NodeContext& around_;
+  PodTreeCache& trees_;
   PodJobs& jobs_;
   const PodRecord& record_;
   std::string saved_;  // the last text, wherever it went

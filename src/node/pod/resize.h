@@ -20,7 +20,7 @@ class PodResizer {
   void resize_container(ContainerState& state, const ContainerSpec& container, json::Node pod);
 
   PodContext& context_;
-  Surroundings& node_ = context_.node;
+  NodeContext& node_ = context_.node;
   PodRecord& record_ = context_.record;
   int64_t resized_generation_ = 0;  // of the spec whose resources are all in force
 };

@@ -34,15 +34,14 @@ bool may_need_later_start(json::Node pod, const PodRecord& record) {
 void RunTracker::update_entry(json::Node pod) {
   if (record_.gone || record_.failed || record_.phase >= Phase::kStopping || is_deleting(pod) ||
       api::has_ended(pod))
-    return node_.running.remove(record_.uid);
-  if (record_.phase != Phase::kNew && node_.gate.is_confirmed() &&
-      may_need_later_start(pod, record_))
-    node_.running.add(record_.uid);
+    return running_.remove(record_.uid);
+  if (record_.phase != Phase::kNew && node_.is_confirmed && may_need_later_start(pod, record_))
+    running_.add(record_.uid);
 }
 
 // A Pod stops only when no power cut can bring it back.
 bool RunTracker::waits_for_sync() {
-  if (!node_.running.is_removal_pending(record_.uid)) return false;
+  if (!running_.is_removal_pending(record_.uid)) return false;
   const Mono now = context_.now();
   if (!stop_latest_) stop_latest_ = now + kSyncWaitMax;
   if (now >= *stop_latest_) return false;

@@ -6,12 +6,13 @@
 #include <optional>
 
 #include "node/pod/pod_context.h"
+#include "node/pod/running_pods.h"
 
 namespace coracle::node {
 
 class RunTracker {
  public:
-  explicit RunTracker(PodContext& context) : context_(context) {}
+  RunTracker(PodContext& context, RunningPods& running) : context_(context), running_(running) {}
 
   void update_entry(json::Node pod);
   bool waits_for_sync();
@@ -20,7 +21,8 @@ class RunTracker {
 
  private:
   PodContext& context_;
-  Surroundings& node_ = context_.node;
+  RunningPods& running_;
+  NodeContext& node_ = context_.node;
   PodRecord& record_ = context_.record;
   std::optional<Mono> stop_latest_;  // even if its removal from RunningPods is not durable by then
   std::optional<Mono> report_by_;    // The record is synced if the status is not stored by then.

@@ -26,7 +26,7 @@ class SetupJob : public port::Job {
         record_(request.record),
         place_(request.place),
         tokens_(request.tokens),
-        mounted_(request.around.volumes.mounted(record_.uid)),
+        mounted_(request.mounted),
         kubelet_directory_(request.around.options.kubelet_directory),
         now_(request.around.ports.clock.wall()) {}
 
@@ -120,9 +120,10 @@ class VolumeJob final : public SetupJob {
 };
 
 StartFacts start_facts(const SetupRequest& request,
+                       const Images& images,
                        const PreparedStart& start,
                        const std::string& id) {
-  Surroundings& around = request.around;
+  NodeContext& around = request.around;
   const std::string& uid = request.record.uid;
   static_cast<void>(around.cgroups.configure_pod(uid, request.pod, request.place.memory_bytes));
   StartFacts facts{.machine = around.machine,
@@ -132,19 +133,22 @@ StartFacts start_facts(const SetupRequest& request,
                    .names = {around.options.cluster_dns, around.options.cluster_domain},
                    .resolv_conf = around.options.resolv_conf};
   for (const auto& [reference, image] : start.images)
-    facts.layer_paths[&image] = around.images.store().layer_paths(image);
+    facts.layer_paths[&image] = images.layer_paths(image);
   return facts;
 }
 
 class StartJob final : public SetupJob {
  public:
-  StartJob(const SetupRequest& request, PreparedStart start, StartJobListener& listener)
+  StartJob(const SetupRequest& request,
+           const Images& images,
+           PreparedStart start,
+           StartJobListener& listener)
       : SetupJob(request),
         start_(std::move(start)),
         id_(join({start_.container, "-", std::to_string(start_.attempt)})),
-        facts_(start_facts(request, start_, id_)),
+        facts_(start_facts(request, images, start_, id_)),
         listener_(listener),
-        config_path_(request.around.images.store().config_path(own_image())) {}
+        config_path_(images.config_path(own_image())) {}
   void done() override { listener_.on_start_prepared(std::move(start_)); }
 
  private:
@@ -194,9 +198,10 @@ std::unique_ptr<port::Job> make_volume_job(const SetupRequest& request,
 }
 
 std::unique_ptr<port::Job> make_start_job(const SetupRequest& request,
+                                          const Images& images,
                                           PreparedStart start,
                                           StartJobListener& listener) {
-  return std::make_unique<StartJob>(request, std::move(start), listener);
+  return std::make_unique<StartJob>(request, images, std::move(start), listener);
 }
 
 }  // namespace coracle::node

@@ -8,10 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "image/node/store/images.h"
 #include "node/host/job_state.h"
+#include "node/host/node_context.h"
 #include "node/runtime/container_config.h"
 #include "node/runtime/runtime.h"
-#include "node/surroundings.h"
 #include "storage/node/volumes/claims.h"
 
 namespace coracle::node {
@@ -59,16 +60,18 @@ class StartJobListener {
 
 // Borrowed until the job is made.
 struct SetupRequest {
-  Surroundings& around;
+  NodeContext& around;
   json::Node pod;
   const PodRecord& record;
   Place place;
   const std::vector<TokenText>& tokens;
+  std::vector<MountedVolume> mounted;
 };
 
 std::unique_ptr<port::Job> make_volume_job(const SetupRequest& request,
                                            VolumeJobListener& listener);
 std::unique_ptr<port::Job> make_start_job(const SetupRequest& request,
+                                          const Images& images,
                                           PreparedStart start,
                                           StartJobListener& listener);
 

@@ -5,9 +5,9 @@
 
 #include "base/bytes.h"
 #include "node/api/container_paths.h"
-#include "node/pod/detached_pod.h"
 #include "node/runtime/bundle.h"
 #include "node/runtime/bundle_devices.h"
+#include "node/runtime/detached_pod.h"
 #include "node/runtime/seccomp.h"
 
 namespace coracle::node {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "image/api/image.h"
 #include "json/tree.h"
 #include "node/api/cgroup_limits.h"
 #include "node/api/container_devices.h"
@@ -17,7 +18,6 @@
 #include "node/api/record.h"
 #include "node/api/spec.h"
 #include "node/host/machine.h"
-#include "node/pod/pod_images.h"
 #include "storage/node/volumes/volumes.h"
 
 namespace coracle::node {

@@ -18,25 +18,6 @@ namespace {
 constexpr size_t kEnvironmentBytesMax = size_t{2} * 1024 * 1024;
 constexpr size_t kEnvironmentStringsMax = 32'768;
 
-// Calls `take` with each piece of the expanded text.
-template <class Take>
-void for_each_piece(std::string_view text, const Variables& variables, Take take) {
-  const size_t last_close = text.rfind(')');
-  for (size_t at = 0; at < text.size();) {
-    const size_t dollar = std::min(text.find('$', at), text.size());
-    take(text.substr(at, dollar - at));
-    const std::string_view start = text.substr(dollar, 2);
-    if (start == "$(" && last_close != std::string_view::npos && last_close > dollar) {
-      at = text.find(')', dollar) + 1;
-      const std::string* value = variables.find(text.substr(dollar + 2, at - dollar - 3));
-      take(value != nullptr ? std::string_view(*value) : text.substr(dollar, at - dollar));
-    } else {
-      take(start.substr(0, 1));
-      at = dollar + (start == "$$" ? 2 : 1);
-    }
-  }
-}
-
 // Collects a container's variables. Values that are replaced later count too, so the limits also
 // bound the work.
 class EnvironmentBuilder {
@@ -48,22 +29,18 @@ class EnvironmentBuilder {
   }
 
   Result<> set_expanded(std::string_view name, std::string_view text) {
-    TRY(charge(name.size() + expanded_size(text)));
+    TRY(charge(name.size() + expanded_size(text, variables)));
     variables.push_back({std::string(name), expand(text, variables)});
     return {};
   }
 
-  Result<> reserve_expansion(std::string_view text) { return charge(expanded_size(text)); }
+  Result<> reserve_expansion(std::string_view text) {
+    return charge(expanded_size(text, variables));
+  }
 
   Variables variables;
 
  private:
-  uint64_t expanded_size(std::string_view text) const {
-    uint64_t size = 0;
-    for_each_piece(text, variables, [&size](std::string_view piece) { size += piece.size(); });
-    return size;
-  }
-
   Result<> charge(uint64_t bytes) {
     if (++strings_ > kEnvironmentStringsMax) {
       return fail(Code::kTooLarge,
@@ -223,24 +200,6 @@ Result<> reserve_expansions(EnvironmentBuilder& out, json::Node container) {
 
 }  // namespace
 
-Variables::Variables(std::initializer_list<value_type> all) {
-  for (const value_type& variable : all)
-    push_back(variable);
-}
-
-void Variables::push_back(value_type variable) {
-  const auto [position, is_new] = positions_.try_emplace(variable.first, all_.size());
-  if (is_new)
-    all_.push_back(std::move(variable));
-  else
-    all_[position->second].second = std::move(variable.second);
-}
-
-const std::string* Variables::find(std::string_view name) const {
-  const auto position = positions_.find(name);
-  return position == positions_.end() ? nullptr : &all_[position->second].second;
-}
-
 Result<Variables> pod_variables(const api::State& state,
                                 json::Node pod,
                                 json::Node container,
@@ -268,12 +227,6 @@ Result<Variables> pod_variables(const api::State& state,
                                          " contains a NUL byte; mount the value as a file"}));
   }
   return std::move(out.variables);
-}
-
-std::string expand(std::string_view text, const Variables& variables) {
-  std::string out;
-  for_each_piece(text, variables, [&out](std::string_view piece) { out += piece; });
-  return out;
 }
 
 std::vector<std::string> process_environment(const Image& image, const Variables& variables) {

@@ -15,28 +15,11 @@
 #include "image/api/image.h"
 #include "json/tree.h"
 #include "node/api/downward.h"
+#include "node/api/variables.h"
 
 namespace coracle::node {
 
 struct VolumeContext;
-
-// Variables in the order of their first definition. Names are unique.
-class Variables {
- public:
-  using value_type = std::pair<std::string, std::string>;
-
-  Variables() = default;
-  Variables(std::initializer_list<value_type> all);
-
-  void push_back(value_type variable);  // replaces the value of one with the same name
-  const std::string* find(std::string_view name) const;
-  auto begin() const { return all_.begin(); }
-  auto end() const { return all_.end(); }
-
- private:
-  std::vector<value_type> all_;
-  std::map<std::string, size_t, std::less<>> positions_;
-};
 
 // The pod's part: Services, envFrom, env. The error is the message of CreateContainerConfigError.
 // It also fails if the variables, the command, the arguments and each subPathExpr together would
@@ -46,9 +29,6 @@ Result<Variables> pod_variables(const api::State& state,
                                 json::Node container,
                                 const Place& place,
                                 const VolumeContext* volumes = nullptr);  // for fileKeyRef
-
-// Replaces $(NAME); $$ is one dollar; unknown names stay as they are.
-std::string expand(std::string_view text, const Variables& variables);
 
 // "NAME=value": the image's, then the pod's over it.
 std::vector<std::string> process_environment(const Image& image, const Variables& variables);

@@ -67,16 +67,18 @@ void write_volume_metrics(const node::PodActors& pods,
   }
 }
 
-void write_data_disk_metrics(const node::Surroundings& around, metrics::Text& out) {
+void write_data_disk_metrics(const node::NodeContext& around,
+                             const node::NodeHealth& health,
+                             metrics::Text& out) {
   const std::string& directory = around.options.data_directory;
   out.gauge("coracle_data_disk_failing", "1 if the data disk does not take writes.",
-            around.health.has_disk_problem());
+            health.has_disk_problem());
   out.family("coracle_data_disk_written_bytes_total", metrics::Type::kCounter,
              "Bytes that all programs have written to the data directory's device since boot.");
   KernelStats kernel(around.ports.disk, around.options.cgroup_mount);
   if (const std::optional<IoStats> io = kernel.disk_of(directory))
     out.sample(metrics::labels({{"device", io->device}}), io->written_bytes);
-  if (around.health.disk_blocks_callers()) return;
+  if (health.disk_blocks_callers()) return;
   const Result<port::Space> space = around.ports.disk.space(directory);
   if (!space) return;
   out.gauge("coracle_data_disk_size_bytes", "Size of the data disk.", space->total);
@@ -106,9 +108,8 @@ void write_temperature_metrics(port::Disk& disk, metrics::Text& out) {
 
 }  // namespace
 
-std::string kubelet_metrics(const node::Surroundings& around,
-                            const node::PodActors& pods,
-                            const StorageStats& claims) {
+std::string kubelet_metrics(const node::Agent& agent, const StorageStats& claims) {
+  const node::NodeContext& around = agent.context();
   metrics::Text out;
   api::write_build_info({around.options.kubelet_version, kRelease.version, kSource.commit,
                          join({"linux/", node::architecture()})},
@@ -118,9 +119,9 @@ std::string kubelet_metrics(const node::Surroundings& around,
   api::write_kubelet_certificate_metrics(around.ports.clock.trusted(), out);
   out.family("kubelet_node_name", metrics::Type::kGauge, "The name of the node, in a label.");
   out.sample(metrics::labels({{"node", around.options.node_name}}), 1);
-  write_pod_counts(pods, out);
-  write_volume_metrics(pods, claims, out);
-  write_data_disk_metrics(around, out);
+  write_pod_counts(agent.actors(), out);
+  write_volume_metrics(agent.actors(), claims, out);
+  write_data_disk_metrics(around, agent.health(), out);
   write_temperature_metrics(around.ports.disk, out);
   if (const int64_t available = node::memory_available(around.ports.disk); available >= 0) {
     out.gauge("coracle_memory_size_bytes", "Memory of the device.",
@@ -128,7 +129,7 @@ std::string kubelet_metrics(const node::Surroundings& around,
     out.gauge("coracle_memory_available_bytes", "Available memory of the device.",
               static_cast<uint64_t>(available));
   }
-  around.volumes.write_metrics(out);
+  agent.volumes().write_metrics(out);
   around.ports.budget.write_metrics(out);
   metrics::Family::write_all(metrics::Endpoint::kNode, out);
   return out.take();

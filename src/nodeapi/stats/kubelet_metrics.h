@@ -9,9 +9,7 @@
 
 namespace coracle::nodeapi {
 
-std::string kubelet_metrics(const node::Surroundings& around,
-                            const node::PodActors& pods,
-                            const StorageStats& claims);
+std::string kubelet_metrics(const node::Agent& agent, const StorageStats& claims);
 std::string probe_metrics(const node::PodActors& pods);
 
 }  // namespace coracle::nodeapi

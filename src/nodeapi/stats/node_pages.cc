@@ -25,12 +25,14 @@ std::string_view page_of(std::string_view path) {
   return path.substr(0, path.find_last_not_of('/') + 1);
 }
 
-void write_eviction_thresholds(const node::Surroundings& around, json::Node into) {
+void write_eviction_thresholds(const node::NodeContext& around,
+                               const node::NodeHealth& health,
+                               json::Node into) {
   constexpr std::string_view kSignalNames[node::kSignals] = {"memory.available", "nodefs.available",
                                                              "nodefs.inodesFree", "pid.available"};
   port::Disk& disk = around.ports.disk;
   port::Space space;
-  if (!around.health.disk_blocks_callers()) {
+  if (!health.disk_blocks_callers()) {
     if (const Result<port::Space> found = disk.space(around.options.data_directory)) space = *found;
   }
   const uint64_t totals[node::kSignals] = {static_cast<uint64_t>(around.machine.memory_bytes),
@@ -49,8 +51,8 @@ void write_eviction_thresholds(const node::Surroundings& around, json::Node into
 
 NodePages::NodePages(node::Agent& agent)
     : agent_(agent),
-      claims_(agent.surroundings(), agent.actors(), StorageStats::Scope::kClaims),
-      storage_(agent.surroundings(), agent.actors(), StorageStats::Scope::kAll) {}
+      claims_(agent, StorageStats::Scope::kClaims),
+      storage_(agent, StorageStats::Scope::kAll) {}
 
 bool NodePages::takes(std::string_view path) {
   return has_word(kPagePaths, ' ', page_of(path));
@@ -58,12 +60,12 @@ bool NodePages::takes(std::string_view path) {
 
 Result<> NodePages::answer(const http::Request& request, http::Response& response) {
   if (request.method != "GET") return fail(Code::kMethodNotAllowed, "method not allowed");
-  const node::Surroundings& around = agent_.surroundings();
+  const node::NodeContext& around = agent_.context();
   const std::string_view page = page_of(request.path);
   std::string body;
   if (page == "/metrics") {
     claims_.refresh();
-    body = kubelet_metrics(around, agent_.actors(), claims_);
+    body = kubelet_metrics(agent_, claims_);
   } else if (page == "/metrics/cadvisor") {
     body = cadvisor_metrics(sample_node(around, agent_.actors()), around.machine);
   } else if (page == "/metrics/probes") {
@@ -95,8 +97,8 @@ std::string NodePages::summary(const http::Request& request) {
     if (name == "only_cpu_and_memory" && value == "true") return node::summary_text(agent_.usage());
   }
   storage_.refresh();
-  const NodeSample sample = sample_node(agent_.surroundings(), agent_.actors());
-  return full_summary({agent_.surroundings(), sample, storage_, meter_});
+  const NodeSample sample = sample_node(agent_.context(), agent_.actors());
+  return full_summary({agent_.context(), agent_.health(), sample, storage_, meter_});
 }
 
 std::string NodePages::pod_list() const {
@@ -136,7 +138,7 @@ std::string NodePages::running_pod_list() const {
 
 // The fields of a KubeletConfiguration that have a counterpart here.
 std::string NodePages::configuration() const {
-  const node::AgentOptions& options = agent_.surroundings().options;
+  const node::AgentOptions& options = agent_.context().options;
   json::Tree tree;
   const json::Node config = tree.make_object().object("kubeletconfig");
   const auto set = [](json::Node into, std::string_view name, const std::string& text) {
@@ -164,7 +166,7 @@ std::string NodePages::configuration() const {
   const json::Node reserved = config.object("systemReserved");
   set(reserved, "cpu", api::millis_quantity(options.reserved_cpu_millis));
   set(reserved, "memory", api::bytes_quantity(options.reserved_memory_bytes));
-  write_eviction_thresholds(agent_.surroundings(), config.object("evictionHard"));
+  write_eviction_thresholds(agent_.context(), agent_.health(), config.object("evictionHard"));
   for (const std::string& pattern : options.allowed_unsafe_sysctls)
     config.array("allowedUnsafeSysctls").append(std::string_view(pattern));
   return json::write(tree.root());

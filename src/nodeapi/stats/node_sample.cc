@@ -34,7 +34,7 @@ CgroupStats memory_of(const std::vector<ContainerSample>& containers) {
 
 }  // namespace
 
-NodeSample sample_node(const node::Surroundings& around, const node::PodActors& pods) {
+NodeSample sample_node(const node::NodeContext& around, const node::PodActors& pods) {
   KernelStats kernel(around.ports.disk, around.options.cgroup_mount);
   NodeSample sample{around.ports.clock.wall(), kernel.machine(), kernel.interfaces("self")};
   const std::vector<std::string> pod_links = node::pod_link_prefixes(around.options.bridge);

@@ -34,6 +34,6 @@ struct NodeSample {
   std::vector<PodSample> pods = {};
 };
 
-NodeSample sample_node(const node::Surroundings& around, const node::PodActors& pods);
+NodeSample sample_node(const node::NodeContext& around, const node::PodActors& pods);
 
 }  // namespace coracle::nodeapi

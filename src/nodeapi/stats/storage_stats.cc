@@ -46,8 +46,7 @@ void StorageStats::refresh() {
 void StorageStats::add_driver_volumes() {
   for (auto& [uid, storage] : known_) {
     const auto actor = pods_.find(uid);
-    if (actor == pods_.end() || !actor->second->object() || around_.volumes.mounted(uid).empty())
-      continue;
+    if (actor == pods_.end() || !actor->second->object() || volumes_.mounted(uid).empty()) continue;
     json::Tree pod_tree;
     const json::Node pod = actor->second->object()->parse(pod_tree);
     for (const json::Node volume : pod["spec"]["volumes"]) {
@@ -55,8 +54,7 @@ void StorageStats::add_driver_volumes() {
       const Result<node::VolumeSource> source =
           node::volume_source(around_.client.state(), pod, volume, tree);
       if (scope_ == Scope::kClaims && !node::is_claim(volume)) continue;
-      if (const auto found =
-              source ? around_.volumes.statistics(uid, source->name()) : std::nullopt)
+      if (const auto found = source ? volumes_.statistics(uid, source->name()) : std::nullopt)
         storage.volumes[std::string(volume["name"].string())] = {
             found->space, found->used_bytes, found->used_inodes,
             std::string(source->spec()["claimRef"]["name"].string())};
@@ -66,7 +64,7 @@ void StorageStats::add_driver_volumes() {
 
 void StorageStats::start_walk() {
   const node::AgentPorts& ports = around_.ports;
-  if (jobs_.is_pending() || around_.health.disk_blocks_callers()) return;
+  if (jobs_.is_pending() || health_.disk_blocks_callers()) return;
   const uint32_t sum = sum_of_containers(pods_);
   if (sum == containers_sum_ && ports.clock.now() < fresh_until_) return;
   const Result<port::Space> space = ports.disk.space(around_.options.data_directory);

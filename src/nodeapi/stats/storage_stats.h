@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "node/evictor.h"
+#include "node/agent.h"
 
 namespace coracle::nodeapi {
 
@@ -34,9 +34,11 @@ class StorageStats final : node::FootprintListener {
  public:
   enum class Scope : uint8_t { kClaims, kAll };
 
-  StorageStats(const node::Surroundings& around, const node::PodActors& pods, Scope scope)
-      : around_(around),
-        pods_(pods),
+  StorageStats(const node::Agent& agent, Scope scope)
+      : around_(agent.context()),
+        health_(agent.health()),
+        volumes_(agent.volumes()),
+        pods_(agent.actors()),
         scope_(scope) {}
 
   void refresh();
@@ -56,7 +58,9 @@ class StorageStats final : node::FootprintListener {
                  std::vector<node::FootprintPart>& parts);
   void on_footprints(const node::Footprints& footprints) override;
 
-  const node::Surroundings& around_;
+  const node::NodeContext& around_;
+  const node::NodeHealth& health_;
+  const node::NodeVolumes& volumes_;
   const node::PodActors& pods_;
   const Scope scope_;
   Pods known_;

@@ -15,6 +15,7 @@ class SummaryWriter {
  public:
   explicit SummaryWriter(const SummarySources& sources)
       : around_(sources.around),
+        health_(sources.health),
         sample_(sources.sample),
         storage_(sources.storage),
         meter_(sources.meter),
@@ -49,7 +50,8 @@ class SummaryWriter {
   void write_pod_storage(const node::PodRecord& record, const PodStorage& storage);
   void write_pod(const PodSample& pod);
 
-  const node::Surroundings& around_;
+  const node::NodeContext& around_;
+  const node::NodeHealth& health_;
   const NodeSample& sample_;
   const StorageStats& storage_;
   node::CpuMeter& meter_;
@@ -142,7 +144,7 @@ void SummaryWriter::write_system_containers(const api::ProcessStats& process) {
 
 // Images and containers share the file system of the data directory.
 void SummaryWriter::write_node_storage() {
-  if (around_.health.disk_blocks_callers()) return;
+  if (health_.disk_blocks_callers()) return;
   const Result<port::Space> space = around_.ports.disk.space(around_.options.data_directory);
   if (!space) return;
   const FileSystemStats stats = file_system_stats(*space);

@@ -11,7 +11,8 @@
 namespace coracle::nodeapi {
 
 struct SummarySources {
-  const node::Surroundings& around;
+  const node::NodeContext& around;
+  const node::NodeHealth& health;
   const NodeSample& sample;
   const StorageStats& storage;
   node::CpuMeter& meter;

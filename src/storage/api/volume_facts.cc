@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/search.h"
 #include "storage/api/data_history.h"
+#include "storage/api/volume_access.h"
 
 namespace coracle::node {
 

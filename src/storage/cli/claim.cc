@@ -8,8 +8,9 @@
 #include "api/pod/node_terms.h"
 #include "archive/rooted_path.h"
 #include "base/bytes.h"
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 #include "cli/io/pause.h"
+#include "storage/api/volume_access.h"
 
 namespace coracle::cli {
 namespace {

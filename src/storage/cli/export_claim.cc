@@ -4,7 +4,7 @@
 #include "backup/api/protocol.h"
 #include "base/bytes.h"
 #include "base/search.h"
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 #include "cli/io/progress_bar.h"
 #include "port/linux/os_error.h"
 #include "storage/cli/api_stream.h"

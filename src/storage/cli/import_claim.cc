@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "base/bytes.h"
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 #include "cli/io/pause.h"
 #include "cli/io/printable.h"
 #include "storage/cli/archive_upload.h"

@@ -4,7 +4,7 @@
 #include "archive/space_guard.h"
 #include "base/bytes.h"
 #include "base/search.h"
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 #include "cli/io/json_output.h"
 #include "cli/io/printable.h"
 #include "cli/io/table.h"

@@ -4,7 +4,7 @@
 #include "api/conditions.h"
 #include "api/pod/claims.h"
 #include "base/bytes.h"
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 #include "cli/io/json_output.h"
 #include "cli/io/table.h"
 #include "storage/api/data_history.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "base/bytes.h"
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 #include "storage/cli/commands.h"
 #include "storage/cli/replicas.h"
 #include "storage/cli/transfer.h"

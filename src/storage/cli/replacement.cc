@@ -4,7 +4,7 @@
 #include "api/pod/claims.h"
 #include "archive/space_guard.h"
 #include "base/bytes.h"
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 #include "cli/io/printable.h"
 #include "storage/cli/replicas.h"
 

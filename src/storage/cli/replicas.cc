@@ -5,7 +5,7 @@
 
 #include "api/network/agent_link.h"
 #include "base/bytes.h"
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 #include "cli/io/pause.h"
 #include "cli/io/printable.h"
 

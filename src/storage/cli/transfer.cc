@@ -4,7 +4,7 @@
 #include "api/pod/claims.h"
 #include "base/backoff.h"
 #include "base/bytes.h"
-#include "cli/cli.h"
+#include "cli/io/command_io.h"
 #include "cli/io/pause.h"
 #include "cli/io/printable.h"
 #include "cli/io/progress_bar.h"

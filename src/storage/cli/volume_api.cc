@@ -3,6 +3,7 @@
 
 #include "api/conditions.h"
 #include "base/bytes.h"
+#include "storage/api/volume_access.h"
 
 namespace coracle::cli {
 namespace {

@@ -10,8 +10,8 @@
 #include "base/search.h"
 #include "controllers/node_state.h"
 #include "controllers/pods.h"
-#include "controllers/rows.h"
 #include "storage/api/csi.h"
+#include "storage/controller/rows.h"
 #include "storage/controller/volume_users.h"
 
 namespace coracle::controllers {

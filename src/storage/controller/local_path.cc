@@ -13,8 +13,8 @@
 #include "controllers/controller.h"
 #include "controllers/owners.h"
 #include "controllers/pods.h"
-#include "controllers/rows.h"
 #include "storage/controller/provisioning.h"
+#include "storage/controller/rows.h"
 
 namespace coracle::controllers {
 

@@ -12,9 +12,9 @@
 #include "controllers/node_state.h"
 #include "controllers/node_zones.h"
 #include "controllers/pods.h"
-#include "controllers/rows.h"
 #include "controllers/summary.h"
 #include "storage/api/replication.h"
+#include "storage/controller/rows.h"
 #include "storage/controller/volume_users.h"
 
 namespace coracle::controllers {

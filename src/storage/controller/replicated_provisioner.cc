@@ -8,9 +8,9 @@
 #include "base/search.h"
 #include "controllers/owners.h"
 #include "controllers/pods.h"
-#include "controllers/rows.h"
 #include "storage/controller/provisioning.h"
 #include "storage/controller/replica_placement.h"
+#include "storage/controller/rows.h"
 
 namespace coracle::controllers {
 namespace {

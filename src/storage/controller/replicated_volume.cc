@@ -10,10 +10,10 @@
 #include "base/bytes.h"
 #include "controllers/node_state.h"
 #include "controllers/pods.h"
-#include "controllers/rows.h"
 #include "port/random.h"
 #include "storage/controller/provisioning.h"
 #include "storage/controller/replica_placement.h"
+#include "storage/controller/rows.h"
 #include "storage/controller/volume_users.h"
 
 namespace coracle::controllers {

@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
-#include "controllers/rows.h"
+#include "storage/controller/rows.h"
 #include "storage/controller/volumes.h"
 
 namespace coracle::controllers {

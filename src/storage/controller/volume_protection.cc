@@ -7,7 +7,7 @@
 #include "base/search.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
-#include "controllers/rows.h"
+#include "storage/controller/rows.h"
 #include "storage/controller/volumes.h"
 
 namespace coracle::controllers {

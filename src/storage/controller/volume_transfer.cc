@@ -8,9 +8,9 @@
 #include "api/pod/claims.h"
 #include "base/bytes.h"
 #include "base/search.h"
-#include "controllers/rows.h"
 #include "storage/api/data_history.h"
 #include "storage/controller/claim_disruption.h"
+#include "storage/controller/rows.h"
 #include "storage/controller/volumes.h"
 
 namespace coracle::controllers {

@@ -22,7 +22,7 @@ ClaimDirectory::~ClaimDirectory() {
     share.reset();
     return true;
   };
-  host_.node.kept.queue().submit(
+  host_.kept.queue().submit(
       port::make_job(port::IfCancelled::kRun, std::move(unmount), [](bool) {}));
 }
 

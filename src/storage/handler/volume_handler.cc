@@ -93,7 +93,7 @@ Result<> VolumeHandler::route(http::Request& request, http::Response& response) 
     return fail(Code::kBadRequest, join({view.unsupported_type, " volumes are not supported"}));
   if (!view.is_served_here || view.is_released)
     return volume_error(Code::kNotFound, "the volume is not on this node");
-  if (view.transfer.phase == api::TransferPhase::kInstalling || !host_.node.gate.is_confirmed())
+  if (view.transfer.phase == api::TransferPhase::kInstalling || !host_.node.is_confirmed)
     return volume_error(Code::kUnavailable, "the claim is not ready on its node; try again later");
   if (volume.sender == nullptr) volume.sender = std::make_unique<VolumeSender>(host_, name);
   volume.sender_used = host_.now();
@@ -106,7 +106,7 @@ Result<> VolumeHandler::admit_target(const http::Request& request, const VolumeV
   const api::VolumeTransfer& move = view.transfer;
   if (!view.object ||
       view.object->version() < parse_unsigned(query_value(request, "version")).value_or(0) ||
-      !host_.node.gate.is_confirmed())
+      !host_.node.is_confirmed)
     return volume_error(Code::kConflict, "waiting for the state of the cluster");
   const std::string& client = request.peer.common_name;
   if (move.kind != api::TransferKind::kMove || !move.can_be_cancelled() ||
@@ -147,14 +147,14 @@ void VolumeHandler::on_change(const api::Change& change) {
 
 // A state that is only remembered may be older than the directories.
 void VolumeHandler::on_alarm(port::Timer&) {
-  if (host_.node.gate.is_confirmed()) {
+  if (host_.node.is_confirmed) {
     for (auto each = volumes_.begin(); each != volumes_.end();)
       each = reconcile(each->first, each->second) ? std::next(each) : volumes_.erase(each);
     if (volumes_.empty() && !scan_.is_pending() && std::exchange(needs_scan_, false))
       find_leftovers();
   }
   if (!volumes_.empty())
-    timer_->arm(host_.now() + (host_.node.gate.is_confirmed() ? kTransferTick : seconds(5)));
+    timer_->arm(host_.now() + (host_.node.is_confirmed ? kTransferTick : seconds(5)));
 }
 
 bool VolumeHandler::reconcile(const std::string& name, Volume& volume) {

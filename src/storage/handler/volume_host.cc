@@ -4,6 +4,7 @@
 #include "api/conditions.h"
 #include "api/pod/claims.h"
 #include "base/bytes.h"
+#include "storage/api/volume_access.h"
 
 namespace coracle::nodeapi {
 
@@ -37,7 +38,7 @@ std::string VolumeHost::storage_path(std::string_view volume) const {
 }
 
 bool VolumeHost::is_in_use(const std::string& volume) const {
-  return node.volumes.is_in_use(volume);
+  return volumes.is_in_use(volume);
 }
 
 }  // namespace coracle::nodeapi

@@ -5,9 +5,11 @@
 #include <string>
 
 #include "api/pod/volume_transfer.h"
-#include "node/surroundings.h"
+#include "node/host/node_context.h"
 #include "pki/certificate.h"
 #include "port/host_network.h"
+#include "storage/node/drivers/node_volumes.h"
+#include "storage/node/local/kept_data.h"
 
 namespace coracle::nodeapi {
 
@@ -27,8 +29,9 @@ struct VolumeView {
 };
 
 struct VolumeHost {
-  node::Surroundings& node;
+  node::NodeContext& node;
   node::NodeVolumes& volumes;
+  node::KeptData& kept;
   port::HostNetwork& network;
   const std::string& ca_pem;  // These two may be renewed in place.
   const pki::KeyAndCertificate& certificate;

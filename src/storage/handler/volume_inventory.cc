@@ -65,8 +65,8 @@ class AnswerListener {
 
 class InventoryJob : public node::StateJob {
  protected:
-  InventoryJob(const node::Surroundings& node, AnswerListener& listener)
-      : StateJob(node),
+  InventoryJob(const VolumeHost& host, AnswerListener& listener)
+      : StateJob(host.node, host.kept),
         listener_(listener) {}
   virtual Result<std::string> answer() = 0;
   // As of a claim that is newer than a restored backup.
@@ -87,10 +87,10 @@ class InventoryJob : public node::StateJob {
 // The IDs of records are hexadecimal, so they sort before the directories, which begin with "pvc-".
 class ListKeptJob final : public InventoryJob {
  public:
-  ListKeptJob(const node::Surroundings& node, AnswerListener& listener, std::string after)
-      : InventoryJob(node, listener),
+  ListKeptJob(const VolumeHost& host, AnswerListener& listener, std::string after)
+      : InventoryJob(host, listener),
         after_(std::move(after)),
-        clock_(node.kept.clock_reading()) {}
+        clock_(host.kept.clock_reading()) {}
 
  private:
   Result<std::string> answer() override {
@@ -156,10 +156,10 @@ class ListKeptJob final : public InventoryJob {
 
 class DiscardJob final : public InventoryJob {
  public:
-  DiscardJob(const node::Surroundings& node, AnswerListener& listener, std::string id)
-      : InventoryJob(node, listener),
+  DiscardJob(const VolumeHost& host, AnswerListener& listener, std::string id)
+      : InventoryJob(host, listener),
         id_(std::move(id)),
-        new_id_(node::kept_id(node.ports.random.next())) {}
+        new_id_(node::kept_id(host.node.ports.random.next())) {}
 
  private:
   Result<std::string> answer() override {
@@ -237,7 +237,7 @@ VolumeInventory::VolumeInventory(const VolumeHost& host)
 VolumeInventory::~VolumeInventory() = default;
 
 Result<VolumeInventory::Request*> VolumeInventory::add(http::Response& response) {
-  if (!host_.node.gate.is_confirmed())
+  if (!host_.node.is_confirmed)
     return fail(Code::kUnavailable, "the node waits for the state of the cluster");
   if (requests_.size() >= kInventoryRequestsMax)
     return fail(Code::kTooManyRequests, "too many requests about volumes; try again later");
@@ -252,14 +252,13 @@ Result<> VolumeInventory::describe(const std::string& volume, http::Response& re
 Result<> VolumeInventory::list_kept(std::string after, http::Response& response) {
   Request& request = *TRY(add(response));
   request.queue->submit(request.job,
-                        std::make_unique<ListKeptJob>(host_.node, request, std::move(after)));
+                        std::make_unique<ListKeptJob>(host_, request, std::move(after)));
   return {};
 }
 
 Result<> VolumeInventory::discard(std::string id, http::Response& response) {
   Request& request = *TRY(add(response));
-  request.queue->submit(request.job,
-                        std::make_unique<DiscardJob>(host_.node, request, std::move(id)));
+  request.queue->submit(request.job, std::make_unique<DiscardJob>(host_, request, std::move(id)));
   return {};
 }
 

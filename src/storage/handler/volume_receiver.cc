@@ -182,7 +182,7 @@ Result<> VolumeReceiver::find_source(ReceiveStep& step) const {
 void VolumeReceiver::on_step_done(const Result<>& outcome) {
   const TransferPhase phase = transfer_.phase;
   if (phase == TransferPhase::kNone || phase == TransferPhase::kInstalling)
-    host_.node.kept.on_data_kept();
+    host_.kept.on_data_kept();
   if (outcome) {
     obstacle_.clear();
     has_live_copy_ = phase == TransferPhase::kCopying;

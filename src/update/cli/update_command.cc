@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "cli/cli.h"
 #include "cli/io/pause.h"
 #include "cli/io/status_device.h"
 #include "cli/remote/api_session.h"
@@ -14,6 +13,7 @@
 #include "control/control.h"
 #include "control/health.h"
 #include "json/tree.h"
+#include "update/cli/commands.h"
 
 namespace coracle::cli {
 

@@ -2,11 +2,11 @@
 // `coracle update status`: the progress of UpdatePlans.
 #include "api/kinds/update/update_plan.h"
 #include "base/bytes.h"
-#include "cli/cli.h"
 #include "cli/io/json_output.h"
 #include "cli/io/printable.h"
 #include "cli/remote/api_session.h"
 #include "cli/remote/paged_list.h"
+#include "update/cli/commands.h"
 
 namespace coracle::cli {
 namespace {

@@ -6,10 +6,10 @@
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "controllers/census.h"
-#include "controllers/rows.h"
 #include "controllers/skim.h"
 #include "storage/api/replication.h"
 #include "update/controller/fleet_reader.h"
+#include "update/controller/rows.h"
 
 namespace coracle::controllers {
 namespace {

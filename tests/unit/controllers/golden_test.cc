@@ -7,11 +7,14 @@
 #include "base/bytes.h"
 #include "controllers/census.h"
 #include "controllers/rows.h"
+#include "network/controller/rows.h"
+#include "storage/controller/rows.h"
 #include "tests/unit/controllers/census_of.h"
 #include "tests/unit/controllers/cluster.h"
 #include "tests/unit/controllers/golden_script.h"
 #include "tests/unit/controllers/manifest.h"
 #include "tests/unit/controllers/trace.h"
+#include "update/controller/rows.h"
 
 namespace coracle::controllers {
 namespace {

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "controllers/rows.h"
+#include "network/controller/rows.h"
+#include "storage/controller/rows.h"
 #include "tests/unit/controllers/census_of.h"
 #include "tests/unit/controllers/manifest.h"
 

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "controllers/census.h"
 #include "controllers/rows.h"
+#include "network/controller/rows.h"
 #include "tests/unit/controllers/census_of.h"
 #include "tests/unit/controllers/cluster.h"
 

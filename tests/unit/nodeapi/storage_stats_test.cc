@@ -35,7 +35,7 @@ TEST_F(StorageStatsTest, AScrapeReadsEachClaimAFewTimes) {
   run(seconds(5));
   ASSERT_EQ(status()["phase"].string(), "Running");
 
-  StorageStats stats(agent_->surroundings(), agent_->actors(), StorageStats::Scope::kClaims);
+  StorageStats stats(*agent_, StorageStats::Scope::kClaims);
   cluster_.objects_read = 0;
   stats.refresh();
   EXPECT_LE(cluster_.objects_read, 4 * api::kClaimsPerPodMax);

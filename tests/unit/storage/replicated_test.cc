@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "controllers/rows.h"
 #include "storage/api/replication.h"
+#include "storage/controller/rows.h"
 #include "tests/unit/controllers/census_of.h"
 #include "tests/unit/controllers/manifest.h"
 

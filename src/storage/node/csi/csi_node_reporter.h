@@ -19,7 +19,7 @@ inline constexpr std::string_view kCsiNodeIds = "csi.volume.kubernetes.io/nodeid
 class CsiNodeReporter {
  public:
   // `owner` calls the two report methods.
-  CsiNodeReporter(const Surroundings& node, port::TurnEnd& owner)
+  CsiNodeReporter(const NodeContext& node, port::TurnEnd& owner)
       : drivers_write_(node, owner),
         volumes_write_(node, owner) {}
 

@@ -6,7 +6,6 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/sort.h"
-#include "node/surroundings.h"
 #include "storage/api/replication.h"
 
 namespace coracle::node {
@@ -33,7 +32,7 @@ Error unregistered_driver(std::string_view name) {
               join({"driver name ", name, " not found in the list of registered CSI drivers"}));
 }
 
-CsiPlugin::CsiPlugin(const Surroundings& node,
+CsiPlugin::CsiPlugin(const NodeContext& node,
                      const std::string& socket,
                      CsiPluginListener& listener)
     : node_(node),

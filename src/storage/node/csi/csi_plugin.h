@@ -10,11 +10,10 @@
 
 #include "base/backoff.h"
 #include "grpc/client.h"
+#include "node/host/node_context.h"
 #include "storage/node/csi/csi_fields.h"
 
 namespace coracle::node {
-
-struct Surroundings;
 
 inline constexpr Duration kCsiTimeout = minutes(2);  // as the kubelet
 
@@ -43,7 +42,7 @@ struct CsiPluginInfo {
 class CsiPlugin final : port::Alarm {
  public:
   // It starts the registration, and repeats it until the socket answers.
-  CsiPlugin(const Surroundings& node, const std::string& socket, CsiPluginListener& listener);
+  CsiPlugin(const NodeContext& node, const std::string& socket, CsiPluginListener& listener);
 
   bool is_registered() const { return is_registered_; }
   bool is_registering() const { return !is_registered_ && !backoff_.is_active(); }  // first attempt
@@ -60,7 +59,7 @@ class CsiPlugin final : port::Alarm {
   void on_node_info(grpc::Message reply);
   void finish(std::string_view error);
 
-  const Surroundings& node_;
+  const NodeContext& node_;
   const std::string socket_;
   CsiPluginListener& listener_;
   grpc::Channel registration_;

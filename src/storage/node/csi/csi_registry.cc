@@ -5,7 +5,6 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "node/surroundings.h"
 
 namespace coracle::node {
 namespace {
@@ -31,7 +30,7 @@ std::map<std::string, std::string> list_sockets(port::Disk& disk, const std::str
 
 }  // namespace
 
-CsiRegistry::CsiRegistry(const Surroundings& node,
+CsiRegistry::CsiRegistry(const NodeContext& node,
                          port::FileWatcher& files,
                          CsiPluginListener& listener)
     : node_(node),

@@ -15,7 +15,7 @@ namespace coracle::node {
 
 class CsiRegistry final : port::FileEvents {
  public:
-  CsiRegistry(const Surroundings& node, port::FileWatcher& files, CsiPluginListener& listener);
+  CsiRegistry(const NodeContext& node, port::FileWatcher& files, CsiPluginListener& listener);
 
   CsiPlugin* find(std::string_view driver) const;  // null: it is not registered
   std::vector<const CsiPluginInfo*> drivers() const;
@@ -33,7 +33,7 @@ class CsiRegistry final : port::FileEvents {
   void on_files_changed() override;
   void on_listed(const Identities& found);
 
-  const Surroundings& node_;
+  const NodeContext& node_;
   CsiPluginListener& listener_;
   const std::string directory_;
   std::map<std::string, Socket> sockets_;  // by path

@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "node/pod/pod_context.h"
+#include "node/api/record.h"
 #include "storage/node/csi/claim_expansion.h"
 #include "storage/node/csi/csi_paths.h"
 
@@ -51,7 +51,7 @@ VolumeStatistics read_statistics(grpc::Message reply) {
 
 }  // namespace
 
-CsiVolume::CsiVolume(Surroundings& node, port::BlockDevices& devices, port::TurnEnd& owner)
+CsiVolume::CsiVolume(NodeContext& node, port::BlockDevices& devices, port::TurnEnd& owner)
     : node_(node),
       devices_(devices),
       owner_(owner),

@@ -18,7 +18,7 @@ namespace coracle::node {
 class CsiVolume final : port::Alarm {
  public:
   // `owner` runs after each change.
-  CsiVolume(Surroundings& node, port::BlockDevices& devices, port::TurnEnd& owner);
+  CsiVolume(NodeContext& node, port::BlockDevices& devices, port::TurnEnd& owner);
 
   void restore(const VolumeMount& mount);
   void add(const VolumeMount& mount);  // It may have it already.
@@ -76,7 +76,7 @@ class CsiVolume final : port::Alarm {
   void unmount(std::string path, State& state, Retry& retry);
   void on_alarm(port::Timer&) override;
 
-  Surroundings& node_;
+  NodeContext& node_;
   port::BlockDevices& devices_;
   port::TurnEnd& owner_;
   State staging_ = State::kAbsent;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "storage/node/csi/csi_volumes.h"
 
+#include "api/pod/node_pods.h"
 #include "base/search.h"
-#include "node/pod/pod_actor.h"
 #include "storage/node/csi/csi_paths.h"
 
 namespace coracle::node {
@@ -23,9 +23,8 @@ void CsiVolumes::start() {
     activate();
   if (const api::ObjectRef own = node_.client.state().get(api::kNode, {}, node_.options.node_name))
     activate_for(*own);
-  for (const auto& [uid, actor] : node_.pods.all()) {
-    if (actor->object()) activate_for(*actor->object());
-  }
+  for (const api::ObjectRef& pod : node_volumes_.users().known_pods())
+    activate_for(*pod);
 }
 
 void CsiVolumes::activate() {
@@ -41,7 +40,7 @@ void CsiVolumes::activate_for(const api::Object& object) {
   const std::string_view text = object.text();
   json::Tree tree;
   if (&object.kind() == &api::kPod
-          ? contains(text, kKubeletDirectory) && node_.pods.is_ours(object) &&
+          ? contains(text, kKubeletDirectory) && api::node_of(object) == node_.options.node_name &&
                 mounts_kubelet_path(object.parse(tree))
           : contains(text, kCsiNodeIds) || contains(text, "\"volumesInUse\""))
     activate();
@@ -131,7 +130,7 @@ void CsiVolumes::on_plugins_changed() {
 }
 
 void CsiVolumes::on_turn_end() {
-  node_.volumes.on_volumes_changed();
+  node_volumes_.on_volumes_changed();
   const api::State& state = node_.client.state();
   const api::ObjectRef own = state.get(api::kNode, {}, node_.options.node_name);
   if (!own) return;

@@ -10,17 +10,20 @@
 #include "storage/node/csi/csi_node_reporter.h"
 #include "storage/node/csi/csi_registry.h"
 #include "storage/node/csi/csi_volume.h"
+#include "storage/node/drivers/node_volumes.h"
 
 namespace coracle::node {
 
 class CsiVolumes final : public VolumeDriver, CsiPluginListener, port::TurnEnd {
  public:
   // With `owns_directory`, it also serves drivers that do not run as Pods.
-  CsiVolumes(Surroundings& node,
+  CsiVolumes(NodeContext& node,
+             NodeVolumes& volumes,
              port::FileWatcher& files,
              port::BlockDevices& devices,
              bool owns_directory)
       : node_(node),
+        node_volumes_(volumes),
         files_(files),
         devices_(devices),
         owns_directory_(owns_directory) {}
@@ -48,7 +51,8 @@ class CsiVolumes final : public VolumeDriver, CsiPluginListener, port::TurnEnd {
   void on_plugins_changed() override;
   void on_turn_end() override;
 
-  Surroundings& node_;
+  NodeContext& node_;
+  NodeVolumes& node_volumes_;
   port::FileWatcher& files_;
   port::BlockDevices& devices_;
   const bool owns_directory_;

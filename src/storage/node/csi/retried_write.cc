@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "storage/node/csi/retried_write.h"
 
-#include "node/surroundings.h"
-
 namespace coracle::node {
 
-RetriedWrite::RetriedWrite(const Surroundings& node, port::TurnEnd& owner)
+RetriedWrite::RetriedWrite(const NodeContext& node, port::TurnEnd& owner)
     : node_(node),
       owner_(owner),
       timer_(node.ports.clock.timer(*this)) {}

@@ -8,16 +8,15 @@
 #include "api/client.h"
 #include "base/backoff.h"
 #include "base/log_problems.h"
+#include "node/host/node_context.h"
 #include "port/clock.h"
 
 namespace coracle::node {
 
-struct Surroundings;
-
 class RetriedWrite final : api::Caller, port::Alarm {
  public:
   // `owner` runs when the next write may be submitted.
-  RetriedWrite(const Surroundings& node, port::TurnEnd& owner);
+  RetriedWrite(const NodeContext& node, port::TurnEnd& owner);
   ~RetriedWrite();
   RetriedWrite(const RetriedWrite&) = delete;
   RetriedWrite& operator=(const RetriedWrite&) = delete;
@@ -30,7 +29,7 @@ class RetriedWrite final : api::Caller, port::Alarm {
   void on_answer(uint64_t, Result<api::ObjectRef> answer) override;
   void on_alarm(port::Timer&) override;
 
-  const Surroundings& node_;
+  const NodeContext& node_;
   port::TurnEnd& owner_;
   std::unique_ptr<port::Timer> timer_;
   Backoff backoff_{milliseconds(100), seconds(10)};

@@ -3,10 +3,8 @@
 
 #include <algorithm>
 
-#include "api/pod/claims.h"
 #include "api/skim.h"
 #include "base/log.h"
-#include "node/pod/pod_actor.h"
 #include "pki/digest.h"
 #include "port/save.h"
 #include "storage/node/drivers/mount_list.h"
@@ -37,8 +35,9 @@ Error waiting_for(std::string_view what) {
   return fail(Code::kTimeout, join({"waiting for ", what}));
 }
 
-NodeVolumes::NodeVolumes(Surroundings& node)
+NodeVolumes::NodeVolumes(NodeContext& node, LocalVolumeUsers& users)
     : node_(node),
+      users_(users),
       save_retry_(node.ports.clock.timer(*this)) {}
 
 NodeVolumes::~NodeVolumes() {
@@ -65,7 +64,7 @@ void NodeVolumes::start() {
     VolumeDriver* driver = driver_of(mount);
     if (driver == nullptr) continue;
     driver->restore(mount);
-    const bool is_orphan = node_.pods.find(mount.user) == nullptr;
+    const bool is_orphan = !users_.has_user(mount.user);
     entries_.push_back({std::move(mount), *driver, 0, is_orphan});
   }
   for (const auto& driver : drivers_)
@@ -140,7 +139,6 @@ void NodeVolumes::write_metrics(metrics::Text& out) const {
     driver->write_metrics(out);
 }
 
-// A Pod whose object is unknown may have any claim of its namespace.
 bool NodeVolumes::is_in_use(std::string_view volume) const {
   const api::ObjectRef object = node_.client.state().get(api::kPersistentVolume, {}, volume);
   if (!object) return false;
@@ -151,31 +149,16 @@ bool NodeVolumes::is_in_use(std::string_view volume) const {
       now && object->deleting() &&
       now->uid() != api::skim(object->text(), {"spec", "claimRef", "uid"}))
     return false;
-  for (const auto& [uid, actor] : node_.pods.all()) {
-    const std::string& own = actor->record().ns;
-    if (!actor->uses_volumes() || (!own.empty() && own != ns)) continue;
-    json::Tree tree;
-    if (!actor->object() ||
-        std::ranges::count(api::claims_of(actor->object()->parse(tree)), claim) > 0)
-      return true;
-  }
-  return false;
+  return users_.may_use_claim(ns, claim);
 }
 
 void NodeVolumes::on_volumes_changed() {
   if (!entries_.empty() || revision_ != saved_revision_) node_.ports.clock.at_turn_end(*this);
 }
 
-void NodeVolumes::on_volume_lost(const std::string& user, bool may_return) {
-  PodActor* actor = node_.pods.find(user);
-  if (actor == nullptr || actor->record().failed || actor->record().phase >= Phase::kEnded) return;
-  if (may_return) return actor->remount();
-  actor->evict("A volume of the Pod can no longer be used on this node.", PodActor::Logs::kKeep);
-}
-
 void NodeVolumes::on_turn_end() {
   entries_.remove_if([this](Entry& entry) {
-    if (PodActor* actor = node_.pods.find(entry.mount.user)) actor->volumes_changed();
+    users_.on_mounts_changed(entry.mount.user);
     if (!entry.is_released) return false;
     entry.tear_down = entry.driver.tear_down(entry.mount);
     if (entry.tear_down) ++revision_;

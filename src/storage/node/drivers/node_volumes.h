@@ -9,17 +9,17 @@
 #include <string>
 #include <vector>
 
+#include "node/host/node_context.h"
 #include "port/clock.h"
 #include "port/jobs.h"
+#include "storage/api/local_volume_users.h"
 #include "storage/node/drivers/volume_driver.h"
 
 namespace coracle::node {
 
-struct Surroundings;
-
 class NodeVolumes final : port::TurnEnd, port::Alarm {
  public:
-  explicit NodeVolumes(Surroundings& node);
+  NodeVolumes(NodeContext& node, LocalVolumeUsers& users);
   ~NodeVolumes();
   NodeVolumes(const NodeVolumes&) = delete;
   NodeVolumes& operator=(const NodeVolumes&) = delete;
@@ -27,7 +27,8 @@ class NodeVolumes final : port::TurnEnd, port::Alarm {
   // Before start(). A volume goes to the first driver that handles it.
   template <class Driver, class... Arguments>
   void add_driver(Arguments&&... arguments) {
-    drivers_.push_back(std::make_unique<Driver>(node_, std::forward<Arguments>(arguments)...));
+    drivers_.push_back(
+        std::make_unique<Driver>(node_, *this, std::forward<Arguments>(arguments)...));
   }
   void start();  // once the Pods are adopted; it releases the mounts of all other users
   void on_change(const api::Change& change);
@@ -46,8 +47,7 @@ class NodeVolumes final : port::TurnEnd, port::Alarm {
 
   // --- For drivers, also from inside their calls
   void on_volumes_changed();
-  // The Pod's writes now fail. It starts again if the volume `may_return`, and is evicted if not.
-  void on_volume_lost(const std::string& user, bool may_return);
+  LocalVolumeUsers& users() const { return users_; }
 
  private:
   struct Entry {
@@ -63,7 +63,8 @@ class NodeVolumes final : port::TurnEnd, port::Alarm {
   void on_turn_end() override;
   void on_alarm(port::Timer&) override { on_volumes_changed(); }
 
-  Surroundings& node_;
+  NodeContext& node_;
+  LocalVolumeUsers& users_;
   std::vector<std::unique_ptr<VolumeDriver>> drivers_;
   std::list<Entry> entries_;
   uint64_t revision_ = 0;

@@ -5,7 +5,6 @@
 #include "api/pod/volume_transfer.h"
 #include "base/bytes.h"
 #include "base/search.h"
-#include "node/surroundings.h"
 #include "storage/api/data_history.h"
 #include "storage/node/local/state_job.h"
 
@@ -23,7 +22,7 @@ constexpr size_t kRememberedVolumesMax = 4096;
 class KeptData::SweepJob final : public StateJob {
  public:
   SweepJob(KeptData& owner, SweepTask task)
-      : StateJob(owner.node_),
+      : StateJob(owner.node_, owner),
         owner_(owner),
         task_(std::move(task)) {}
 
@@ -36,7 +35,7 @@ class KeptData::SweepJob final : public StateJob {
   SweepOutcome outcome_;
 };
 
-KeptData::KeptData(Surroundings& node)
+KeptData::KeptData(NodeContext& node)
     : node_(node),
       timer_(node.ports.clock.timer(*this)),
       queue_(node.ports.queues.create("kept-data", port::Priority::kLow)) {}
@@ -81,7 +80,7 @@ bool KeptData::give_way() {
 }
 
 VolumeFacts KeptData::facts_of(const std::string& volume) const {
-  if (!node_.gate.is_confirmed()) return {};
+  if (!node_.is_confirmed) return {};
   VolumeFacts facts = volume_facts(node_.client.state(), node_.options.node_name, volume);
   if (facts.place == VolumePlace::kAbsent &&
       (released_.contains(volume) || being_swept_.contains(volume)))
@@ -104,7 +103,7 @@ void KeptData::on_alarm(port::Timer&) {
   if (is_sweep_due_) return;
   sweep_began_ = node_.ports.clock.now();
   has_spare_ = std::exchange(has_new_data_, false) || has_spare_;
-  const bool looks_for_strays = node_.gate.is_confirmed() && std::exchange(needs_strays_, false);
+  const bool looks_for_strays = node_.is_confirmed && std::exchange(needs_strays_, false);
   if (looks_for_strays) being_swept_ = std::exchange(released_, {});
   queue_->submit(job_, std::make_unique<SweepJob>(
                            *this, SweepTask{clock_, node_.options.eviction, looks_for_strays,

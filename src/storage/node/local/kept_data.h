@@ -8,17 +8,16 @@
 #include <set>
 #include <string>
 
+#include "node/host/node_context.h"
 #include "port/clock.h"
 #include "port/jobs.h"
 #include "storage/node/local/kept_sweep.h"
 
 namespace coracle::node {
 
-struct Surroundings;
-
 class KeptData final : port::Alarm, api::Caller {
  public:
-  explicit KeptData(Surroundings& node);
+  explicit KeptData(NodeContext& node);
   ~KeptData();
   KeptData(const KeptData&) = delete;
   KeptData& operator=(const KeptData&) = delete;
@@ -41,7 +40,7 @@ class KeptData final : port::Alarm, api::Caller {
   void on_alarm(port::Timer&) override;
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
 
-  Surroundings& node_;
+  NodeContext& node_;
   const std::unique_ptr<port::Timer> timer_;
   const std::unique_ptr<port::JobQueue> queue_;
   Mono sweep_at_;

@@ -9,7 +9,6 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/disk/mount_table.h"
-#include "node/surroundings.h"
 #include "port/may_exist.h"
 #include "storage/api/data_history.h"
 #include "storage/node/volumes/claims.h"
@@ -49,8 +48,10 @@ void LocalStorage::use_directory(port::JobQueue& job_queue,
   job_queue.submit(jobs_, port::make_job(port::IfCancelled::kRun, std::move(run), std::move(done)));
 }
 
-LocalStorage::LocalStorage(Surroundings& node)
+LocalStorage::LocalStorage(NodeContext& node, const NodeVolumes& volumes, KeptData& kept)
     : node_(node),
+      volumes_(volumes),
+      kept_(kept),
       client_(node.client),
       timer_(node.ports.clock.timer(*this)) {}
 
@@ -84,7 +85,7 @@ void LocalStorage::look(const api::ObjectRef& volume) {
   if (!volume->deleting()) return mark_created(*volume, root);
   if (!is_mine(root)) return;
   // The claim may only seem to be gone, as when the store is damaged.
-  if (node_.volumes.is_in_use(name))
+  if (volumes_.is_in_use(name))
     return removed(name, fail(Code::kConflict, "a Pod still uses the volume"));
   set_aside(name, root);
 }
@@ -130,7 +131,7 @@ void LocalStorage::mark_created(const api::Object& volume, json::Node root) {
   if (!is_on_this_node(root)) return;
   // Until the copy is in place, the directory may still be another one.
   const bool is_installing = api::transfer_of(root).phase == api::TransferPhase::kInstalling;
-  const auto remember = [is_installing, is_current = node_.gate.is_confirmed()](
+  const auto remember = [is_installing, is_current = node_.is_confirmed](
                             port::Disk& disk, VolumeDirectory& directory) {
     if (!directory.is_provisioned()) return Presence::kUnknown;
     if (!port::may_exist(disk, directory.path())) return Presence::kMissing;
@@ -184,7 +185,7 @@ void LocalStorage::submit_patch(const api::Object& volume, json::Node patch) {
 void LocalStorage::removed(const std::string& name, const Result<>& outcome) {
   if (outcome) {
     in_use_backoff_.reset();
-    node_.kept.on_data_kept();
+    kept_.on_data_kept();
     return release(name);
   }
   under_way_.erase(name);

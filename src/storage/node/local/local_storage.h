@@ -14,16 +14,17 @@
 #include "api/client.h"
 #include "base/backoff.h"
 #include "base/log_problems.h"
+#include "node/host/node_context.h"
 #include "port/clock.h"
 #include "port/jobs.h"
+#include "storage/node/drivers/node_volumes.h"
+#include "storage/node/local/kept_data.h"
 
 namespace coracle::node {
 
-struct Surroundings;
-
 class LocalStorage final : api::Caller, port::Alarm {
  public:
-  explicit LocalStorage(Surroundings& node);
+  LocalStorage(NodeContext& node, const NodeVolumes& volumes, KeptData& kept);
   ~LocalStorage() { client_.forget(*this); }
   LocalStorage(const LocalStorage&) = delete;
   LocalStorage& operator=(const LocalStorage&) = delete;
@@ -50,7 +51,9 @@ class LocalStorage final : api::Caller, port::Alarm {
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
   void on_alarm(port::Timer& timer) override;
 
-  Surroundings& node_;
+  NodeContext& node_;
+  const NodeVolumes& volumes_;
+  KeptData& kept_;
   api::Client& client_;
   std::unique_ptr<port::Timer> timer_;
   std::set<std::string> under_way_;       // names of volumes

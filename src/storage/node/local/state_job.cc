@@ -3,18 +3,19 @@
 
 #include "api/pod/volume_transfer.h"
 #include "base/search.h"
-#include "node/surroundings.h"
+#include "storage/node/local/kept_data.h"
 
 namespace coracle::node {
 
-StateJob::StateJob(const Surroundings& node)
+StateJob::StateJob(const NodeContext& node, const KeptData& kept)
     : Job(port::IfCancelled::kSkip),
       store_(node.ports.disk, node.options),
-      node_(node) {}
+      node_(node),
+      kept_(kept) {}
 
 VolumeFacts StateJob::facts_of(const std::string& volume) {
   VolumeFacts facts;
-  call_on_loop([&] { facts = node_.kept.facts_of(volume); });
+  call_on_loop([&] { facts = kept_.facts_of(volume); });
   return facts;
 }
 
@@ -33,7 +34,7 @@ bool StateJob::has_other_volume(const std::string& directory) {
 bool StateJob::is_transfer_source(const std::string& id) {
   bool found = true;
   call_on_loop([&] {
-    found = !node_.gate.is_confirmed();
+    found = !node_.is_confirmed;
     const auto check = [&](const api::ObjectRef& each) {
       if (!contains(each->text(), id)) return;
       json::Tree tree;

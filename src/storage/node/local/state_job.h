@@ -2,17 +2,18 @@
 // A job that works on the node's kept data, and asks the event loop about volumes as it goes.
 #pragma once
 
+#include "node/host/node_context.h"
 #include "port/jobs.h"
 #include "storage/api/volume_facts.h"
 #include "storage/node/local/kept_store.h"
 
 namespace coracle::node {
 
-struct Surroundings;
+class KeptData;
 
 class StateJob : public port::Job, protected VolumeFactsSource {
  protected:
-  explicit StateJob(const Surroundings& node);
+  StateJob(const NodeContext& node, const KeptData& kept);
 
   VolumeFacts facts_of(const std::string& volume) final;
   bool has_other_volume(const std::string& directory) final;
@@ -22,7 +23,8 @@ class StateJob : public port::Job, protected VolumeFactsSource {
   const KeptStore store_;
 
  private:
-  const Surroundings& node_;  // only for use on the loop
+  const NodeContext& node_;  // These two are only for use on the loop.
+  const KeptData& kept_;
 };
 
 }  // namespace coracle::node

@@ -8,7 +8,6 @@
 #include "base/bytes.h"
 #include "base/log_problems.h"
 #include "base/search.h"
-#include "node/surroundings.h"
 #include "storage/node/replication/kept_replicas.h"
 
 namespace coracle::node {
@@ -61,11 +60,15 @@ bool is_device_mounted(port::Disk& disk, int64_t minor) {
 
 }  // namespace
 
-ReplicaActor::ReplicaActor(Surroundings& node,
+ReplicaActor::ReplicaActor(NodeContext& node,
+                           NodeVolumes& volumes,
+                           KeptData& kept,
                            port::BlockDevices& devices,
                            const std::string& volume,
                            port::TurnEnd& owner)
     : node_(node),
+      volumes_(volumes),
+      kept_(kept),
       devices_(devices),
       owner_(owner),
       paths_(node.data_directory, node.run_directory, volume),
@@ -283,7 +286,7 @@ void ReplicaActor::update_access(const ReplicaPlan& plan) {
   const bool is_released = !state_.drbd.is_primary && !is_proposal_due;
   if (is_released != is_released_ || access.has_value() != access_.has_value() ||
       (!access && access.error().message != access_.error().message))
-    node_.volumes.on_volumes_changed();
+    volumes_.on_volumes_changed();
   access_ = std::move(access);
   is_released_ = is_released;
 }
@@ -298,7 +301,7 @@ Result<DrbdTask> ReplicaActor::make_task(ReplicaStep step, const Result<>& filte
     for (const auto& [name, user] : users_) {
       if (!user.has_access || user.is_transfer) continue;
       task.cgroups.push_back(node_.cgroups.directory(node_.cgroups.pod_path(name)));
-      node_.volumes.on_volume_lost(name, task.record.is_current_on(state_.node));
+      volumes_.users().on_volume_lost(name, task.record.is_current_on(state_.node));
     }
   }
   if (step != ReplicaStep::kConnect) return task;
@@ -340,7 +343,7 @@ void ReplicaActor::keep_all() {
   auto work = [store = KeptStore(node_.disk, node_.options), paths = paths_,
                deleted = std::move(volume)] { return keep_replicas(store, paths, deleted); };
   auto done = [this](const Result<>& outcome) {
-    node_.kept.on_data_kept();
+    kept_.on_data_kept();
     finish(ReplicaStep::kKeepAll, outcome);
   };
   device_queue_->submit(device_job_,

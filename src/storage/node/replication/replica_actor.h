@@ -10,19 +10,22 @@
 #include <string>
 
 #include "base/backoff.h"
+#include "node/host/node_context.h"
 #include "port/clock.h"
 #include "port/jobs.h"
+#include "storage/node/drivers/node_volumes.h"
 #include "storage/node/drivers/volume_driver.h"
+#include "storage/node/local/kept_data.h"
 #include "storage/node/replication/drbd_device.h"
 
 namespace coracle::node {
 
-struct Surroundings;
-
 class ReplicaActor final : api::Caller {
  public:
   // `owner` runs after each change, and calls step().
-  ReplicaActor(Surroundings& node,
+  ReplicaActor(NodeContext& node,
+               NodeVolumes& volumes,
+               KeptData& kept,
                port::BlockDevices& devices,
                const std::string& volume,
                port::TurnEnd& owner);
@@ -73,7 +76,9 @@ class ReplicaActor final : api::Caller {
   void submit(api::Call call);
   void on_answer(uint64_t, Result<api::ObjectRef> answer) override;
 
-  Surroundings& node_;
+  NodeContext& node_;
+  NodeVolumes& volumes_;
+  KeptData& kept_;
   port::BlockDevices& devices_;
   port::TurnEnd& owner_;
   const ReplicaPaths paths_;

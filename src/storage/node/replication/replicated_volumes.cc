@@ -3,7 +3,6 @@
 
 #include "api/skim.h"
 #include "base/log.h"
-#include "node/surroundings.h"
 
 namespace coracle::node {
 namespace {
@@ -32,10 +31,14 @@ constexpr ReplicaGauge kReplicaGauges[] = {
 
 }  // namespace
 
-ReplicatedVolumes::ReplicatedVolumes(Surroundings& node,
+ReplicatedVolumes::ReplicatedVolumes(NodeContext& node,
+                                     NodeVolumes& volumes,
+                                     KeptData& kept,
                                      port::BlockDevices& devices,
                                      port::ReplicationFilter& filter)
     : node_(node),
+      volumes_(volumes),
+      kept_(kept),
       devices_(devices),
       filter_(filter),
       poll_(node.ports.clock.timer(*this)) {}
@@ -47,7 +50,8 @@ ReplicatedVolumes::~ReplicatedVolumes() {
 ReplicaActor& ReplicatedVolumes::actor_of(const std::string& volume) {
   std::unique_ptr<ReplicaActor>& actor = actors_[volume];
   port::TurnEnd& owner = *this;
-  if (actor == nullptr) actor = std::make_unique<ReplicaActor>(node_, devices_, volume, owner);
+  if (actor == nullptr)
+    actor = std::make_unique<ReplicaActor>(node_, volumes_, kept_, devices_, volume, owner);
   return *actor;
 }
 
@@ -126,7 +130,7 @@ void ReplicatedVolumes::on_turn_end() {
   const Result<std::string> status = node_.disk.read_file(kDrbdStatusPath);
   if (!status && status.error().code != Code::kNotFound) return;
   const std::string_view drbd_status = status ? std::string_view(*status) : std::string_view();
-  if (!node_.gate.is_confirmed()) {
+  if (!node_.is_confirmed) {
     for (const auto& [name, actor] : actors_)
       actor->abort_if_overdue(drbd_status);
     return;

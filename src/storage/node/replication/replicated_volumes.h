@@ -14,7 +14,9 @@ namespace coracle::node {
 
 class ReplicatedVolumes final : public VolumeDriver, port::TurnEnd, port::Alarm {
  public:
-  ReplicatedVolumes(Surroundings& node,
+  ReplicatedVolumes(NodeContext& node,
+                    NodeVolumes& volumes,
+                    KeptData& kept,
                     port::BlockDevices& devices,
                     port::ReplicationFilter& filter);
   ~ReplicatedVolumes() override;
@@ -35,7 +37,9 @@ class ReplicatedVolumes final : public VolumeDriver, port::TurnEnd, port::Alarm 
   void on_turn_end() override;
   void on_alarm(port::Timer&) override { on_turn_end(); }
 
-  Surroundings& node_;
+  NodeContext& node_;
+  NodeVolumes& volumes_;
+  KeptData& kept_;
   port::BlockDevices& devices_;
   port::ReplicationFilter& filter_;
   std::map<std::string, std::unique_ptr<ReplicaActor>> actors_;  // by the name of the volume

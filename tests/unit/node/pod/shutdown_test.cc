@@ -2,8 +2,8 @@
 // Pods at a shutdown of their node, and at the boot after it.
 #include "api/conditions.h"
 #include "base/bytes.h"
-#include "node/pod/detached_pod.h"
 #include "node/runtime/crun_runtime.h"
+#include "node/runtime/detached_pod.h"
 #include "tests/unit/node/agent_fixture.h"
 
 namespace coracle::node {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "node/pod_table.h"
+#include "node/pod/pod_table.h"
 
 #include "api/pod/pod_phase.h"
 #include "api/skim.h"

@@ -7,7 +7,7 @@
 
 #include "node/api/node_problem.h"
 #include "node/disk/disk_monitor.h"
-#include "node/pod_table.h"
+#include "node/pod/pod_table.h"
 
 namespace coracle::node {
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "node/node_health.h"
+#include "node/pod/node_health.h"
 
 #include "api/pod/failover.h"
+#include "node/host/node_context.h"
 #include "node/status/registration.h"
-#include "node/surroundings.h"
 
 namespace coracle::node {
 

@@ -7,8 +7,9 @@
 #include <memory>
 
 #include "node/api/record.h"
+#include "node/host/node_context.h"
+#include "node/pod/pod_table.h"
 #include "node/pod/running_pods.h"
-#include "node/pod_table.h"
 #include "port/clock.h"
 
 namespace coracle::node {
@@ -21,31 +22,29 @@ enum class StartPermit : uint8_t {
 
 class StartGate final : port::Alarm {
  public:
-  StartGate(port::Clock& clock, PodTable& pods, RunningPods& running, bool is_confirmed)
-      : clock_(clock),
+  StartGate(const NodeContext& node, PodTable& pods, RunningPods& running)
+      : node_(node),
         pods_(pods),
         running_(running),
-        offline_timer_(clock.timer(*this)),
-        state_(is_confirmed ? State::kConfirmed : State::kWaiting) {}
+        offline_timer_(clock_.timer(*this)) {}
 
   void wait_for_quorum();
   void extend_wait_for_quorum();
-  void confirm();
+  void end_wait_for_quorum() { offline_timer_->disarm(); }
   void close() { is_closed_ = true; }  // for a shutdown
 
-  bool is_confirmed() const { return state_ == State::kConfirmed; }
   bool may_admit(const api::Object& pod) const;
   StartPermit permit(const PodRecord& record) const;
 
  private:
-  enum class State : uint8_t { kWaiting, kOffline, kConfirmed };
   void on_alarm(port::Timer& timer) override;
 
-  port::Clock& clock_;
+  const NodeContext& node_;
+  port::Clock& clock_ = node_.ports.clock;
   PodTable& pods_;
   RunningPods& running_;
   std::unique_ptr<port::Timer> offline_timer_;
-  State state_;
+  bool is_offline_ = false;  // No quorum has confirmed the state in time.
   bool is_closed_ = false;
   Mono waiting_since_;
   Mono offline_at_;

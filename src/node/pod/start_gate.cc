@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "node/start_gate.h"
+#include "node/pod/start_gate.h"
 
 #include <algorithm>
 
@@ -26,7 +26,7 @@ bool has_live_container(const PodRecord& record) {
 }  // namespace
 
 void StartGate::wait_for_quorum() {
-  if (is_confirmed()) return;
+  if (node_.is_confirmed) return;
   running_.sync_soon();  // the previous daemon may have died between a change and its sync
   waiting_since_ = clock_.now();
   offline_at_ = waiting_since_ + kQuorumWait;
@@ -43,18 +43,12 @@ void StartGate::extend_wait_for_quorum() {
 void StartGate::on_alarm(port::Timer&) {
   LOG(kWarn, "node: no quorum; starting only the pods that ran before",
       kv("pods", running_.uids().size()));
-  ASSERT(state_ == State::kWaiting);
-  state_ = State::kOffline;
+  is_offline_ = true;
   pods_.wake_blocked_pods();
 }
 
-void StartGate::confirm() {
-  state_ = State::kConfirmed;
-  offline_timer_->disarm();
-}
-
 bool StartGate::may_admit(const api::Object& pod) const {
-  return is_confirmed() || is_static_uid(pod.uid()) ||
+  return node_.is_confirmed || is_static_uid(pod.uid()) ||
          running_.uids().contains(std::string(pod.uid())) || bites(Tooth::kDeletedPodRevived);
 }
 
@@ -70,10 +64,10 @@ StartPermit StartGate::permit(const PodRecord& record) const {
     if (victim != nullptr && has_live_container(victim->record())) return StartPermit::kWait;
   }
   if (replaces_live_pod && !bites(Tooth::kPodsKeyedByName)) return StartPermit::kWait;
-  if (is_confirmed()) return StartPermit::kGranted;
+  if (node_.is_confirmed) return StartPermit::kGranted;
   if (is_static_uid(record.uid) || bites(Tooth::kDeletedPodRevived)) return StartPermit::kOffline;
-  return state_ == State::kOffline && running_.uids().contains(record.uid) ? StartPermit::kOffline
-                                                                           : StartPermit::kWait;
+  return is_offline_ && running_.uids().contains(record.uid) ? StartPermit::kOffline
+                                                             : StartPermit::kWait;
 }
 
 }  // namespace coracle::node

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "node/pod/detached_pod.h"
+#include "node/runtime/detached_pod.h"
 
 #include <utility>
 
