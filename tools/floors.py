@@ -1,57 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Rules that the compiler does not check: which module may include which, where each C library and the OS headers may be
-used, banned constructs, SPDX lines, and the sizes of lines and functions."""
+"""Rules that the compiler does not check: where each C library and the OS headers may be used, banned constructs, SPDX lines, and the
+sizes of lines and functions. layers.py checks the includes of the project's own headers."""
 import os
 import re
 import subprocess
 import sys
-
-# What each module may include besides its own headers: whole modules or single headers. "port" is the interfaces, port/*.h.
-# A row names only earlier rows, so there are no cycles.
-MAY_INCLUDE = {module: set(allowed.split()) for module, allowed in {
-    "base": "",
-    "port": "base",
-    "budget": "base port",
-    "port/linux": "base port budget",
-    "port/sim": "base port budget",
-    "json": "base",
-    "raft": "base",
-    "pki": "base port",
-    "http": "base port budget pki",
-    "cel": "base json",
-    "api": "base port budget json pki cel",
-    "store": "base port raft pki api",
-    "grpc": "base port budget http api/protobuf/wire.h",
-    "client": "base port budget json http api",
-    "streams": "base port budget json http pki api",
-    "peer": "base port budget raft http pki store/replication/transport.h store/backup/fence.h",
-    "apiserver": "base port budget json http pki cel api store client streams",
-    # These four reach the API only through api/client.h.
-    "controllers": "base port json pki api",
-    "scheduler": "base port budget json api",
-    "proxy": "base port budget json http api",
-    "node": "base port budget json http pki cel api grpc",
-    "config": "base port budget json api store node",
-    "cluster": "base port budget json http pki api store client config",
-    "nodeapi": "base port budget json http pki api client streams node config cluster store/replication/membership.h",
-    # A feature has a layer for each place where its code runs.
-    "backup/repository": "base port json pki node",
-    "backup/s3": "base port http pki backup/repository",
-    "backup/parts": "base pki store backup/repository backup/s3",
-    "backup/api": "base port json http pki cel api store node config cluster archive/tar_header.h backup/repository backup/s3 "
-                  "backup/parts",
-    "backup/node": "base port budget http pki api node cluster nodeapi backup/repository backup/api",
-    "backup/controller": "base port json http api store client streams node config cluster storage/handler/sync_wire.h backup/repository "
-                         "backup/parts backup/api backup/node",
-    "control": "base port port/linux json api store node config cluster backup/controller",
-    "cli": "base port port/linux json http pki api store node config cluster archive/tar_header.h control "
-           "backup/api backup/parts backup/controller",
-    "daemon": "base port port/linux budget http pki api store client streams peer apiserver controllers scheduler proxy node config cluster "
-              "nodeapi backup/node backup/controller control cli",
-}.items()}
-
-FEATURES = {"backup"}
 
 LIBRARY_ROOMS = {
     r"yaml\.h": {"src/json"},
@@ -59,8 +13,8 @@ LIBRARY_ROOMS = {
     r"uv\.h|libmnl/|libnftnl/|linux/": {"port/linux"},
     r"mbedtls/|psa/": {"src/http", "src/pki"},
     r"nghttp2/": {"src/http"},
-    r"zlib\.h": {"src/http", "src/node", "src/store"},
-    r"zstd": {"src/node", "src/backup"},
+    r"zlib\.h": {"src/http", "src/archive", "src/image", "src/store"},
+    r"zstd": {"src/archive", "src/backup"},
 }
 OS_HEADERS = re.compile(r"sys/|unistd\.h|fcntl\.h|sched\.h|signal\.h|pthread\.h|netinet/|arpa/|net/if|dirent\.h|poll\.h|thread$|mutex$|atomic$|condition_variable$|filesystem$")
 OS_HEADER_EXCEPTIONS = {
@@ -97,8 +51,6 @@ COLUMNS = 120
 
 def room_of(path):
     parts = path.split("/")
-    if parts[0] == "src" and parts[1] in FEATURES:
-        return "/".join(parts[1:3]) if len(parts) > 3 else None
     if parts[0] == "src" and path != "src/README.md":
         return parts[1]
     if parts[0] == "port":
@@ -109,34 +61,6 @@ def room_of(path):
 def folder_of(path):
     parts = path.split("/")
     return "/".join(parts[:2])
-
-
-def check_include(room, target, quoted, complain):
-    """The project's headers are written one way only, so that the table sees them all: quoted, and by their path from src/ or the top."""
-    path = target if target.startswith("port/") else f"src/{target}"
-    if target.startswith("/") or os.path.normpath(target) != target or target.startswith("../"):
-        complain(f"{target}: an include path must not be absolute or contain . or ..")
-    elif not quoted:
-        if os.path.exists(f"src/{target}") or os.path.exists(target):
-            complain(f"<{target}>: include the project's headers with quotes")
-    elif not os.path.isfile(path) or not target.endswith(".h"):
-        complain(f"{target}: not a header of src/ or port/; name it as MODULE/PATH.h")
-    elif room_of(path) != room and not {room_of(path), target} & MAY_INCLUDE.get(room, set()):
-        complain(f"{room} must not include {target}: see MAY_INCLUDE in tools/floors.py")
-
-
-def check_modules(files, errors):
-    lower = set()
-    for module, allowed in MAY_INCLUDE.items():
-        for name in sorted(allowed):
-            if (room_of(f"src/{name}") if name.endswith(".h") else name) not in lower:
-                errors.append(f"tools/floors.py: {module} may include {name}, which is not an earlier row")
-        lower.add(module)
-    for module in sorted({room_of(path) for path in files} - {None}):
-        if module not in MAY_INCLUDE:
-            errors.append(f"{module}: unknown module; add a row to MAY_INCLUDE in tools/floors.py")
-        elif not module.startswith("port") and not os.path.exists(f"src/{module.split('/')[0]}/README.md"):
-            errors.append(f"src/{module}/README.md: missing")
 
 
 def check_file(path, errors):
@@ -161,7 +85,6 @@ def check_file(path, errors):
             complain("an include must name its header literally", number)
         if include:
             target = include.group(2)
-            check_include(room, target, include.group(1) == '"', lambda m: complain(m, number))
             for pattern, rooms in LIBRARY_ROOMS.items():
                 if re.match(pattern, target) and folder_of(path) not in rooms:
                     complain(f"{target} has one room: {', '.join(sorted(rooms))}", number)
@@ -205,7 +128,6 @@ def main():
                                     text=True).split()
     errors = []
     files = [path for path in files if os.path.exists(path)]
-    check_modules(files, errors)
     for path in files:
         if path.endswith((".cc", ".h")):
             check_file(path, errors)

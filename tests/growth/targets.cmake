@@ -10,7 +10,7 @@ set_target_properties(coracle_growth_build PROPERTIES OUTPUT_NAME coracle RUNTIM
   LINK_OPTIONS "${daemon_link_options};${counted_calls}")
 add_dependencies(coracle_growth_build coracle-shim)
 if(CORACLE_COUNT_BLOCKS)
-  foreach(module base json cel http api client apiserver controllers scheduler proxy node)
+  foreach(module base json cel http api client apiserver scheduler node_api node ${layers_of_controllers} ${layers_of_network} ${layers_of_storage})
     target_compile_options(${module} PRIVATE -fsanitize-coverage=trace-pc)
   endforeach()
 endif()

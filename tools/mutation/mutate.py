@@ -23,8 +23,8 @@ AREAS = {
     "admission": ("apiserver", r"admission/.*"),
     "store": ("store", r".*"),
     "raft": ("raft", r".*"),
-    "pruning": ("cluster", r"manifests/.*"),
-    "unpacking": ("node", r"image/(archive_files|decompress|layer\w*|space_guard|tar)"),
+    "pruning": ("manifests", r"controller/.*"),
+    "unpacking": ("archive", r"(decompress|layer\w*|space_guard|tar)"),
     "budget": ("budget", r".*"),
 }
 CAUGHT_PERCENT_LEAST = 90

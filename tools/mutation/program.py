@@ -45,7 +45,7 @@ def build_tests(build: Path, module: str, sources: dict[str, str], jobs: int) ->
     units = []
     for entry in json.loads((build / "compile_commands.json").read_text()):
         file, command = Path(entry["file"]), shlex.split(entry["command"])
-        if f"CMakeFiles/{module}.dir/" not in command[command.index("-o") + 1]:
+        if not re.search(rf"CMakeFiles/{module}(_(?!test)\w+)?\.dir/", command[command.index("-o") + 1]):
             continue
         if os.path.relpath(file) in sources:
             units.append((command, work / os.path.relpath(file)))
