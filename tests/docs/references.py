@@ -132,14 +132,14 @@ def check_scope():
 
 def check_deletion_tests():
     units = "".join(read(path) for path in glob.glob("tests/unit/**/*.cc", recursive=True))
-    for row in re.findall(r"^\|.*\|(.*)\|$", read("tests/deletions.md"), re.M):
-        for name in re.findall(r"`([^`]+)`", row):
+    for row in re.findall(r"<!-- (.*) --> \|$", read("docs/deletions.md"), re.M):
+        for name in row.split():
             if not glob.glob(f"tests/*/{name}/case.sh") and f"({name.replace('.', ', ')})" not in units:
-                problems.append(f"tests/deletions.md: the test {name} does not exist")
+                problems.append(f"docs/deletions.md: the test {name} does not exist")
 
 
 def main():
-    for page in PAGES + MODULE_PAGES + ["tests/deletions.md"]:
+    for page in PAGES + MODULE_PAGES:
         check_links(page)
         for number, code in code_of(page):
             check_paths(f"{page}:{number}", code)

@@ -12,8 +12,7 @@ refuses "use a fenced block" page 'Run:\n\n    true'
 refuses "no block was run" page '<!-- not run: a reason -->\n```sh\nfalse\n```'
 
 copy=$WORK/copy
-mkdir -p "$copy"/{src,tests}
-cp tests/deletions.md "$copy/tests"
+mkdir -p "$copy/src"
 cp -r README.md Makefile docs "$copy"
 echo '// A rule (ARCHITECTURE D99); see docs/gone.md.' > "$copy/src/cited.h"
 echo '.PHONY: undescribed' >> "$copy/Makefile"
@@ -24,6 +23,6 @@ cd "$copy" || exit
 if "$TOP/tests/docs/references.py" "$CORACLE" > found; then fail "wrong references were accepted"; fi
 for message in "docs/absent.md, which does not exist" "no heading #absent" "tools/absent.sh does not exist" "no target absent" \
   "no command absent" "agent has no flag --timing" "has the flag --absent" "docs/wrong.md is missing" "undescribed" "cites D99" \
-  "names docs/gone.md" "names an old release"; do
+  "names docs/gone.md" "names an old release" "docs/deletions.md: the test"; do
   contains "the problems" "$(cat found)" "$message"
 done
