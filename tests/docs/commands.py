@@ -57,7 +57,7 @@ class Session:
         deadline = time.monotonic() + SETTLING
         while True:
             status, output = run(device, self.script(text + save))
-            # A block with expected output only reads, and a reader would not type it within milliseconds of the previous one.
+            # A block with expected output can be repeated, and a reader would not type it within milliseconds of the previous one.
             if expected is None or (status == 0 and matches(expected, output)) or time.monotonic() > deadline:
                 break
             time.sleep(0.2)
@@ -92,8 +92,8 @@ def run_page(path):
         raise SystemExit(f"{path}:{number}: use a fenced block, so that the command is tested")
     session, count = Session(), 0
     for block, following in zip(blocks, blocks[1:] + [None]):
-        if block.language not in ("sh", "text", "yaml"):
-            raise SystemExit(f"{path}:{block.line}: mark the block as sh, text or yaml")
+        if block.language not in ("sh", "text", "yaml", "json"):
+            raise SystemExit(f"{path}:{block.line}: mark the block as sh, text, yaml or json")
         if block.language != "sh" or re.search(r"<!-- not run: .+ -->\s*$", block.before):
             continue
         heading = re.match(r"# on (.+)\n", block.text)

@@ -55,6 +55,10 @@ install_on() {  # install_on N...
 start_one_node() {
   power_on 1
   install_on 1
+  start_server_on_gw1
+}
+
+start_server_on_gw1() {
   ssh gw1 coracle server < /dev/null >> "$WORK/h1/log" 2>&1 &
   export KUBECONFIG=/var/lib/coracle/admin.kubeconfig
   eventually 20 ssh gw1 kubectl wait --for=condition=Ready node/gw1
