@@ -226,7 +226,7 @@ image-tests: coracle
 	@tests/images/run.sh $(BUILD)
 
 bench-images: coracle
-	@tools/bench/images.sh $(BUILD)
+	@tests/bench/images.sh $(BUILD)
 
 kubectl-tests: coracle
 	@tests/kubectl/run.sh $(BUILD)
@@ -252,14 +252,14 @@ fuzz: deps
 	@tools/fuzz.sh $(SECONDS_EACH)
 
 bench: coracle
-	@tools/bench/run.sh $(BUILD) $(ROWS)
+	@tests/bench/run.sh $(BUILD) $(ROWS)
 
 bench-traffic: coracle
 	@AGENTS= SUITE=traffic tests/cluster/run.sh $(BUILD)
 	@cat build/test-traffic/report.txt
 
 flash: coracle
-	@tools/bench/flash.sh $(BUILD)
+	@tests/bench/flash.sh $(BUILD)
 
 budget: coracle
 	@tools/budget.sh $(BUILD)

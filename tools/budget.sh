@@ -15,7 +15,7 @@ if [ -z "${CORACLE_INSIDE:-}" ]; then
 fi
 enter_world budget
 watch_substitutions "$WORK/substitutions"
-. "$TOP/tools/bench/measure.sh"
+. "$TOP/tests/bench/measure.sh"
 
 report() {  # report NAME VALUE
   local limit unit verdict=ok

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# lint.sh [CHECK...]: part of `make check`. Runs shellcheck, flake8, mypy (on tools/), eslint, tsc (on src/) and tidy (clang-tidy on C++ tests and the
+# lint.sh [CHECK...]: part of `make check`. Runs shellcheck, flake8, mypy (on tools/ and tests/bench/), eslint, tsc (on src/) and tidy (clang-tidy on C++ tests and the
 # shim) on every file that is not listed in tools/lint_exempt.txt. That list names the files that are older than these checks:
 # an entry follows its file when that moves, and no new file is added. The check "assertions" covers all test scripts.
 set -euo pipefail
@@ -26,7 +26,7 @@ check_exempt() {
 check_shellcheck() { scripts sh 'sh|bash|dash' | xargs shellcheck --external-sources --exclude=SC1091,SC2153,SC2034,SC2317; }
 check_flake8() { scripts py python3 | xargs /usr/bin/flake8 --max-line-length 140; }
 check_mypy() {
-  scripts py python3 | grep ^tools/ | xargs /usr/bin/mypy --strict --follow-imports=silent --no-error-summary --cache-dir build/mypy
+  scripts py python3 | grep -E '^(tools/|tests/bench/[^/]*$)' | xargs /usr/bin/mypy --strict --follow-imports=silent --no-error-summary --cache-dir build/mypy
 }
 check_eslint() {
   tools/node_tools.sh && grep -E '\.[cm]?js$' <<< "$checked" |

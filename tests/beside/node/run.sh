@@ -10,8 +10,8 @@ HERE=$TOP/tests/beside/node
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
 . "$TOP/tests/cri/hosts.sh"
-. "$TOP/tools/bench/upstream.sh"
-. "$TOP/tools/bench/kubelet.sh"
+. "$TOP/tests/bench/upstream.sh"
+. "$TOP/tests/bench/kubelet.sh"
 PEERS=$("$TOP/tools/peers.sh" 1.34)
 prepare_suite() { "$TOP/tools/image_tools.sh" peers cni >&2; }
 begin_suite beside/node 1

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-. "$TOP/tests/power-cuts/lib.sh"
+. "$TOP/tests/boot/power_cuts.sh"
 flash 1
 cut_power_repeatedly "${POWER_CUTS:-50}"

@@ -18,7 +18,7 @@ for each in "files $percent" "random $((percent * 10))"; do
   claim=${each% *}
   new_claim "$claim" 7
   path=$(claim_path "$claim" 7)
-  "$TOP/tools/bench/claim_data.py" "$claim" "$path" "${each#* }"
+  "$TOP/tests/bench/claim_data.py" "$claim" "$path" "${each#* }"
   expected=$(describe "$path")
   time backup now "$claim"
   time backup now "$claim"
