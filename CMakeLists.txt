@@ -301,7 +301,7 @@ if(CORACLE_TESTS)
   include(tests/mbedtls/targets.cmake)
 endif()
 
-# Simulated power cuts and clusters (make sim), and kill -9 of a real writer on a real disk.
+# Simulated power cuts and clusters (the suite sim), and kill -9 of a real writer on a real disk.
 if(CORACLE_TESTS AND EXISTS ${PROJECT_SOURCE_DIR}/tests/sim/main.cc)
   file(GLOB sim_sources CONFIGURE_DEPENDS tests/sim/*.cc)
   list(FILTER sim_sources EXCLUDE REGEX "(kill9|quorum_[a-z]+|linear).cc$")
@@ -336,7 +336,7 @@ if(CORACLE_TESTS AND EXISTS ${PROJECT_SOURCE_DIR}/tests/sim/servers/main.cc)
   add_executable(coracle_servers)
   target_link_libraries(coracle_servers PRIVATE servers_sim)
 
-  # make sim-teeth: only the files with a planted fault are compiled again. The linker takes them instead of the libraries' own.
+  # The suite sim-teeth: only the files with a planted fault are compiled again. The linker takes them instead of the libraries' own.
   set(teeth_sources "")
   foreach(name raft store apiserver node)
     get_target_property(units ${name} SOURCES)

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `make budget`: one line a budget, `name value unit limit ok|OVER`; fails if one is over. Limits: tools/budgets.txt.
+# `make suite NAME=budget`: one line a budget, `name value unit limit ok|OVER`; fails if one is over. Limits: tools/budgets.txt.
 # Usage: budget.sh BUILD [--untimed]. `make test` passes --untimed, which leaves out what depends on the machine's load or
 # takes a minute: the boot time and the idle figures.
 set -euo pipefail

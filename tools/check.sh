@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `make check`: layers and banned constructs, recipes of images, linters, formatting, clang-tidy. `make analyze` looks deeper,
+# `make check`: layers and banned constructs, recipes of images, linters, formatting, clang-tidy. `make suite NAME=analyze` looks deeper,
 # and takes long.
 set -uo pipefail
 build=$1

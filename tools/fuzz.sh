@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `make fuzz`: every target of tests/fuzz for SECONDS_EACH, with address and undefined-behaviour sanitizers.
+# `make suite NAME=fuzz`: every target of tests/fuzz for SECONDS_EACH, with address and undefined-behaviour sanitizers.
 set -euo pipefail
 seconds=${1:-20}
 cd "$(dirname "$0")/.."

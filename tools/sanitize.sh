@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `make sanitize`: the unit tests and the kubectl cases under AddressSanitizer, LeakSanitizer and UndefinedBehaviorSanitizer.
+# `make suite NAME=sanitize`: the unit tests and the kubectl cases under AddressSanitizer, LeakSanitizer and UndefinedBehaviorSanitizer.
 # Every process writes its reports to build/sanitize/reports, and each report is a failure: no test has to notice that a daemon
 # died or leaked. ROOM=x runs only that module's unit tests, CASES="a b" only those kubectl cases.
 # With --sample it runs only unit_sample.sh.

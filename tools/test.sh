@@ -31,7 +31,7 @@ first=$!
 } &
 second=$!
 {
-  run_suite history env SUITE=history AGENTS= tests/cluster/run.sh "$build"
+  run_suite history env SUITE=endurance tests/cluster/run.sh "$build" servers-keep-one-history
   run_suite cluster-2 half_of_cluster_suite 2
 } &
 third=$!

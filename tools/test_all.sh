@@ -11,21 +11,15 @@ cd "$(dirname "$0")/.." || exit 1
 export BUILD=${1%/}
 results=$PWD/build/test-all fresh=${FRESH:-}
 # A selection from the caller's environment would record a part of a suite as the whole.
-unset MAKEFLAGS FRESH CASES ROOM ONLY SAMPLE SEED SEEDS TEETH KINDS RELEASE SUITE CASE_RECORDS
+unset MAKEFLAGS FRESH CASES ROOM ONLY SAMPLE SEED SEEDS NUMBER FUZZ MUTANTS ROWS TEETH KINDS RELEASE SUITE CASE_RECORDS
 trap 'echo "interrupted; run it again to continue"; exit 130' INT TERM HUP
 
+. tools/suite_table.sh
 names=()
-declare -A flags commands
-while read -r name its_flags command; do
-  names+=("$name") flags[$name]=$its_flags commands[$name]=$command
-done < <(grep '^[^#]' tests/suites.txt)
-for name in "${@:2}"; do
-  [[ -n $name && -n ${commands[$name]:-} ]] || { echo "test-all: there is no suite $name; choose from: ${names[*]}" >&2; exit 2; }
-done
+for name in "${@:2}"; do require_suite "$name"; done
+for name in "${suite_names[@]}"; do has_flag "$name" optional || names+=("$name"); done
 [ $# = 1 ] || mapfile -t names < <(printf '%s\n' "${@:2}" | awk '!seen[$0]++')
 git ls-files > /dev/null || exit 2
-
-has_flag() { [[ ,${flags[$1]}, == *,$2,* ]]; }  # has_flag SUITE FLAG
 
 code_digest() {  # code_digest SUITE
   local paths=(. ':!tests/suites.txt' ':!tests/suite_inputs.txt') path readers
@@ -33,7 +27,7 @@ code_digest() {  # code_digest SUITE
     has_flag "$1" tree || [[ " $readers " == *" $1 "* ]] || paths+=(":!$path")
   done < <(grep '^[^#]' tests/suite_inputs.txt)
   has_flag "$1" docs || paths+=(':!*.md' ':!docs')
-  { echo "$BUILD ${commands[$1]}"; git ls-files -zco --exclude-standard "${paths[@]}" | sort -z | xargs -0 cksum 2>&1; } | sha256sum
+  { echo "$BUILD ${suite_commands[$1]}"; git ls-files -zco --exclude-standard "${paths[@]}" | sort -z | xargs -0 cksum 2>&1; } | sha256sum
 }
 is_current() { [ "$(cat "$results/$1/code" 2> /dev/null)" = "$(code_digest "$1")" ]; }
 
@@ -63,13 +57,12 @@ run_suite() {
   code_digest "$1" > "$state/code"
   ! has_flag "$1" cases || records=$state
   echo "== $1"
-  STATE=$state CASE_RECORDS=$records bash -c "${commands[$1]}" < /dev/null 2>&1 | tee "$state/log"
+  STATE=$state CASE_RECORDS=$records run_suite_command "$1" 2>&1 | tee "$state/log"
   status=$?
-  ! has_flag "$1" status || echo "$((status == 0)) passed, $((status != 0)) failed" >> "$state/log"
   judge "$1" $status $((SECONDS - begin))
 }
 
-print_row() { printf '%-14s %-9s %7s %7s %8s %8s\n' "$@"; }
+print_row() { printf '%-16s %-9s %7s %7s %8s %8s\n' "$@"; }
 
 for name in "${names[@]}"; do run_suite "$name"; done
 printf '\nThe logs are in build/test-all.\n'

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Planted faults, one at a time, to see whether the simulator finds them (make sim-teeth). Without
+// Planted faults, one at a time, to see whether the simulator finds them (suite sim-teeth). Without
 // CORACLE_TEETH there are none and nothing of this is compiled in.
 #pragma once
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `make flash`: what three idle servers write to flash, a day and a member. Each has its data directory on an ext4 of its
+# `make suite NAME=bench-flash`: what three idle servers write to flash, a day and a member. Each has its data directory on an ext4 of its
 # own, whose block device counts what arrives (/proc/PID/io counts whole folios). Usage: bench/flash.sh BUILD [WINDOW].
 # Nodes write on each half hour of the clock and rest in between: the clocks are set so that one passes in the window, and a
 # day has 48 of them.

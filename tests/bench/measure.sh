@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Sourced by `make budget` and the parts of `make bench`: how a figure is taken. WORK and BUILD_DIR are set, for `make bench`
+# Sourced by `make suite NAME=budget` and the parts of `make bench`: how a figure is taken. WORK and BUILD_DIR are set, for `make bench`
 # RESULTS and SCALE, too; measure loads TARGET, the kubeconfig of a server whose process is TARGET_PID.
 
 rss() { awk '/^VmRSS/ {print $2}' "/proc/$1/status"; }

@@ -51,3 +51,4 @@ after_failure() {
   stop_server
 }
 run_cases
+show_figures

@@ -5,6 +5,7 @@
 # A case is tests/cluster/<what-happens>/case.sh; it runs with `set -e` and leaves the cluster whole. With SUITE=NAME the
 # cases are those of tests/NAME, whose setup.sh is sourced before the hosts boot. With FAMILY=6 nothing has IPv4, and
 # cases with the line "# needs IPv4: WHY" are left out.
+# In a suite without a setup.sh, each case has that file, and runs on a cluster of its own.
 set -euo pipefail
 . "$(dirname "$0")/../lib/runner.sh"
 use_build "$1"
@@ -12,13 +13,24 @@ use_build "$1"
 . "$TOP/tests/cluster/lib.sh"
 SUITE=${SUITE:-cluster}
 select_cases "$SUITE" "$TOP/tests/$SUITE" "${@:2}"
+
+SETUP=$TOP/tests/$SUITE/setup.sh
+if [ "$SUITE" != cluster ] && [ ! -e "$SETUP" ]; then
+  if [ ${#CASES[@]} != 1 ]; then
+    mkdir -p "$TOP/build"
+    for CASE in "${CASES[@]}"; do run_part "$TOP/build/test-$CASE.log" "$0" "$1" "$CASE"; done
+    close_report "$SUITE"
+    exit
+  fi
+  SETUP=$TOP/tests/$SUITE/${CASES[0]}/setup.sh WORK_NAME=${CASES[0]}
+fi
 begin_suite "$SUITE"
 KUBECTL_MINOR=99  # any will do here
 export SERVERS=${SERVERS:-1 2 3} AGENTS=${AGENTS-4 5}
 stop_server() { for n in $SERVERS $AGENTS; do crash "$n"; done; }  # at the end, called by the world
 
 prepare_for_hosts
-[ "$SUITE" = cluster ] || . "$TOP/tests/$SUITE/setup.sh"
+[ "$SUITE" = cluster ] || . "$SETUP"
 begin=$(date +%s%N)
 bring_up
 printf '%-60s (%d ms)\n' "$(echo "$SERVERS" | wc -w) servers and $(echo "$AGENTS" | wc -w) agents are up" \
@@ -40,3 +52,4 @@ after_failure() {
 }
 run_cases
 check_daemons_survived $SERVERS $AGENTS
+show_figures

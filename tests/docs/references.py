@@ -49,7 +49,7 @@ def flags(command):
 
 @functools.cache
 def make_targets():
-    return {target for line in re.findall(r"^\.PHONY:(.*)", read("Makefile").replace("\\\n", ""), re.M) for target in line.split()}
+    return {target for line in re.findall(r"^\.PHONY:([a-z -]*)$", read("Makefile"), re.M) for target in line.split()}
 
 
 def code_of(page):
@@ -87,6 +87,8 @@ def check_make(where, code):
         for word in arguments.split():
             if re.fullmatch(r"[a-z][a-z-]*", word) and word not in make_targets():
                 problems.append(f"{where}: the Makefile has no target {word}")
+            elif re.fullmatch(r"NAME=[a-z0-9-]{2,}", word) and not re.search(rf"^{word[5:]} ", read("tests/suites.txt"), re.M):
+                problems.append(f"{where}: tests/suites.txt has no suite {word[5:]}")
 
 
 def check_flags(where, code):
@@ -106,10 +108,10 @@ def check_completeness():
     for page in PAGES[1:]:
         if f"]({page})" not in read("README.md"):
             problems.append(f"README.md: {page} is missing from the table of pages")
-    described = subprocess.check_output(["make", "help-all"], text=True)
+    described = subprocess.check_output(["make", "help"], text=True)
     for target in sorted(make_targets()):
         if not re.search(rf"make {target}[ `]", described):
-            problems.append(f"Makefile: `make {target}` is not described by `make help-all`")
+            problems.append(f"Makefile: `make {target}` is not described by `make help`")
     decisions = re.findall(r"^### ([DS]\d+):", read("docs/architecture.md"), re.M)
     for path in (path for top in ("src", "port") for path in glob.glob(f"{top}/**/*.[ch]*", recursive=True)):
         for cited in re.findall(r"(?:\(|ARCHITECTURE |reliability |// )([DS]\d{1,2})\)", read(path)):
@@ -143,8 +145,8 @@ def main():
         check_links(page)
         for number, code in code_of(page):
             check_paths(f"{page}:{number}", code)
+            check_make(f"{page}:{number}", code)
             if page in PAGES:
-                check_make(f"{page}:{number}", code)
                 check_flags(f"{page}:{number}", code)
     check_completeness()
     check_deletion_tests()

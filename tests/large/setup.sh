@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# Sourced by tests/cluster/run.sh with SUITE=large (`make large-store-test`).
+# Sourced by tests/cluster/run.sh with SUITE=large.
 . "$TOP/tests/bench/measure.sh"
 
 outer_pid() {  # outer_pid N: of its daemon, as this namespace counts

@@ -97,9 +97,11 @@ check_daemons_survived() {  # check_daemons_survived HOST...
   fail_on_sanitizer_reports "$WORK"/h*/log
 }
 
+show_figures() { [ ! -e "$WORK/report.txt" ] || cat "$WORK/report.txt"; }  # what the cases of a benchmark have measured
+
 # run_part LOG COMMAND...: runs a program that has a closing line of its own, and adds its counts to this runner's
 run_part() {
   local status=0
-  "${@:2}" 2>&1 | tee "$1" | sed -uE '/^skipped [0-9]+: |^[a-z-]+: [0-9]+ passed, /d' || status=$?
+  "${@:2}" 2>&1 | tee "$1" | sed -uE '/^skipped [0-9]+: |^[a-z/-]+: [0-9]+ passed, /d' || status=$?
   count_suite "$(basename "$1" .log)" $status "$1"
 }

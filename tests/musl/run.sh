@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# run.sh [CASE...]: `make musl-test`. Builds Coracle for musl, and runs these kubectl cases with it, or else some that use each
+# run.sh [CASE...]: `make suite NAME=musl`. Builds Coracle for musl, and runs these kubectl cases with it, or else some that use each
 # thread and library of the daemon.
 set -euo pipefail
 . "$(dirname "$0")/../lib/runner.sh"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // coracle_sim [--seed N] [--cuts N] [--worlds N] [--hours N] [--lying-disk] [--log]: power cuts of
 // the store on a simulated disk, then whole clusters of three nodes, which live on for N hours
-// each. A failure prints the seed of its world; `make sim SEED=n` replays it.
+// each. A failure prints the seed of its world; `make suite NAME=sim SEED=n` replays it.
 #include <cinttypes>
 #include <cstdio>
 #include <cstring>
@@ -58,8 +58,9 @@ struct Tally {
   bool goes_on() const { return failed < kFailuresMax; }
   void fail(uint64_t seed, std::string_view what, std::string_view replay_more) {
     failed++;
-    std::printf("FAILED seed %" PRIu64 ": %.*s\n  replay: make sim SEED=%" PRIu64 "%.*s\n", seed,
-                static_cast<int>(what.size()), what.data(), seed,
+    std::printf("FAILED seed %" PRIu64 ": %.*s\n  replay: make suite NAME=sim SEED=%" PRIu64
+                "%.*s\n",
+                seed, static_cast<int>(what.size()), what.data(), seed,
                 static_cast<int>(replay_more.size()), replay_more.data());
   }
 };

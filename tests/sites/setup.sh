@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# Sourced by tests/cluster/run.sh with SUITE=sites (`make sites-test`).
+# Sourced by tests/cluster/run.sh with SUITE=sites.
 . "$TOP/tests/cluster/wireguard.sh"
 
 # The router drops its mappings with its address.

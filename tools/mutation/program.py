@@ -80,7 +80,7 @@ class TestProgram:
     @staticmethod
     def environment(**variables: str) -> dict[str, str]:
         """Without data from outside the repository, which CI lacks too."""
-        return {"PATH": os.environ["PATH"], "CORACLE_ORACLE": "/nonexistent", **variables}
+        return {"PATH": os.environ["PATH"], **variables}
 
     def first_failure(self, tests: list[str], **variables: str) -> str | None:
         seconds = int(CPU_SECONDS_LEAST + CPU_FACTOR * sum(self.seconds[test] for test in tests))

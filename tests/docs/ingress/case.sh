@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 # needs: helm traefik
-# Helm and Traefik are real, but Traefik's chart and image cannot be downloaded here. The image is made of conda-forge's program, and
+# Helm and Traefik are real, but the test downloads neither Traefik's chart nor its image. The image is made of conda-forge's program, and
 # the chart is the small one in this folder, unless TRAEFIK_CHART names a directory with another.
 chart=${TRAEFIK_CHART:-$TOP/tests/docs/ingress/chart}
 cat > "$WORK/bin/helm" << END

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# Sourced by tests/cluster/run.sh with SUITE=fleet (`make fleet-test`), and by `make bench`: the steps of a cluster of three servers
+# Sourced by setup.sh, and by `make bench`: the steps of a cluster of three servers
 # with 128 MiB each, real agents ($AGENTS) and simulated ones (tests/bench/herd). Figures go to $RESULTS.
 . "$TOP/tests/large/setup.sh"
 CORACLE=$BUILD_DIR/coracle  # not the build for tests, since memory is measured

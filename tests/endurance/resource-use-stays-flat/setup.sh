@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# Sourced by tests/cluster/run.sh with SUITE=soak (`make soak-test`).
+# Sourced by tests/cluster/run.sh.
 . "$TOP/tests/large/setup.sh"
 CORACLE=$BUILD_DIR/coracle  # not the build for tests, since memory is measured
 REAP_ORPHANS=1

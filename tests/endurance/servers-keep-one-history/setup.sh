@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# Sourced by tests/cluster/run.sh with SUITE=history: the faults that history.py injects. A fault is `begin_NAME N` and,
+# Sourced by tests/cluster/run.sh: the faults that history.py injects. A fault is `begin_NAME N` and,
 # where `heal` does not end it, `end_NAME N`.
+AGENTS=''
 
 drop_from() {  # drop_from N FROM [PERCENT]: clients are always heard
   host "$1" nft "add table ip fault; add chain ip fault in { type filter hook input priority 0; }

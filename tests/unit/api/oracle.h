@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Reads upstream's test data from $CORACLE_ORACLE, by default ../shared/oracle beside the tree.
+// Reads upstream's test data from the directory $CORACLE_ORACLE, if that is set.
 #pragma once
 
 #include <cstdio>
@@ -11,8 +11,8 @@ namespace coracle::api {
 
 inline std::optional<std::string> read_oracle(const std::string& name) {
   const char* root = std::getenv("CORACLE_ORACLE");
-  const std::string path =
-      std::string(root == nullptr ? "../shared/oracle" : root) + "/kubernetes/" + name;
+  if (root == nullptr) return std::nullopt;
+  const std::string path = std::string(root) + "/kubernetes/" + name;
   std::FILE* file = std::fopen(path.c_str(), "rb");
   if (file == nullptr) return std::nullopt;
   std::string content;

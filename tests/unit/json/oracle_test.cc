@@ -26,9 +26,8 @@ std::string content(const std::filesystem::path& path) {
 
 TEST(Oracle, JsonAndYamlOfEveryKindAgree) {
   const char* folder = std::getenv("CORACLE_ORACLE");
-  const std::filesystem::path root =
-      std::filesystem::path(folder != nullptr ? folder : "../shared/oracle") /
-      "kubernetes/api-testdata";
+  if (folder == nullptr) GTEST_SKIP() << "skipped: no oracle";
+  const std::filesystem::path root = std::filesystem::path(folder) / "kubernetes/api-testdata";
   std::error_code error;
   if (!std::filesystem::is_directory(root, error)) GTEST_SKIP() << "skipped: no oracle";
   size_t compared = 0;

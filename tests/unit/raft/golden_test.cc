@@ -77,7 +77,7 @@ std::string read_file(const std::string& path) {
 
 std::string oracle(const std::string& name) {
   const char* folder = std::getenv("CORACLE_ORACLE");
-  return read_file(std::string(folder ? folder : "../shared/oracle") + "/etcd-raft/" + name);
+  return folder == nullptr ? "" : read_file(std::string(folder) + "/etcd-raft/" + name);
 }
 
 void rewrite(const std::string& path, const std::string& text) {

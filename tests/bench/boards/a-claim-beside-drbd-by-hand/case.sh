@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash disable=SC2154,SC2016
 # boards: qemu-x86_64
-# `make bench-replication`: the memory, synced writes and flash writes of a replicated claim on devices 1 and 2.
+# The memory, synced writes and flash writes of a replicated claim on devices 1 and 2.
 . "$TOP/tests/replication/lib.sh"
 start_boards
 k cordon "$(node_name 3)"
@@ -24,7 +24,7 @@ new_claim data 128Mi
 hold data
 await is_protected
 on 1 "cd /run/coracle/replicas/*/mount/data && record_writer records -$APPENDS"
-echo "memory of the claim: $(($(used_kib 1) - before[0])) KiB on the primary, $(($(used_kib 2) - before[1])) KiB on the secondary" > ../report.txt
+echo "memory of the claim: $(($(used_kib 1) - before[0])) KiB on the primary, $(($(used_kib 2) - before[1])) KiB on the secondary" >> ../report.txt
 
 for n in 1 2; do
   on $n "set -e; fallocate -l $((129 << 20)) /var/lib/hand.img; losetup /dev/loop5 /var/lib/hand.img

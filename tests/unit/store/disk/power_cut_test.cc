@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A few power cuts on every build; `make sim` makes many.
+// A few power cuts on every build; `make suite NAME=sim` makes many.
 #include <gtest/gtest.h>
 
 #include "base/log.h"
