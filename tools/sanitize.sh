@@ -32,9 +32,13 @@ fi
 unit_tests=${#targets[@]}
 if [ -z "${ROOM:-}" ] || [ ${#cases[@]} != 0 ]; then targets+=(coracle); fi
 runner=tools/unit.sh
-[ "${1:-}" != --sample ] || runner=tools/unit_sample.sh targets=(daemon_test cli_test)  # which link every module
 mkdir -p build
-configure && ninja -C $build "${targets[@]}" || exit 1
+configure || exit 1
+if [ "${1:-}" = --sample ]; then
+  runner=tools/unit_sample.sh targets=()  # It builds what it selects.
+else
+  ninja -C $build "${targets[@]}" || exit 1
+fi
 
 rm -rf "$reports"
 mkdir -m 1777 "$reports"  # some tests run the program as another user
@@ -45,7 +49,7 @@ export UBSAN_OPTIONS=$options:print_stacktrace=1
 export SANITIZED=1  # a case that cannot make an assertion prints "skipped assertion: REASON" instead
 
 [ "$unit_tests" = 0 ] || suite unit $runner $build
-if [ "${targets[-1]}" = coracle ]; then
+if [[ " ${targets[*]} " == *" coracle "* ]]; then
   WORK_NAME=sanitize suite kubectl tests/kubectl/run.sh $build "${cases[@]}"
   while read -r line; do count_skipped "$line"; done < <(sed -n 's/^skipped assertion: /an assertion on /p' build/test-sanitize/*.log)
 fi

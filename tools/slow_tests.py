@@ -2,22 +2,24 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """slow_tests.py BUILD SEED PERCENT PROGRAM: prints the unit tests of PROGRAM that a sample leaves out.
 
-The sample has every test that was fast in the last run in BUILD, and each slow one with this probability.
-It has none of the longest, which take many minutes in an emulator."""
+The tests of all programs are ranked by their time in the last run in BUILD, so the size of the sample does not depend on the
+machine's speed. It has all fast tests, PERCENT of the slow ones, and none of the slowest, which take many minutes in an emulator."""
 import random
 import sys
+from pathlib import Path
 from xml.etree import ElementTree
 
-SLOW_SECONDS = 0.1
-LONGEST_SECONDS = 3
+SLOW_FROM_PERCENTILE = 85
+SLOWEST_FROM_PERCENTILE = 97
 
 
 def main(build: str, seed: str, percent: str, program: str) -> None:
-    for test in ElementTree.parse(f"{build}/test-{program}.xml").iter("testcase"):
-        name = f"{test.get('classname')}.{test.get('name')}"
-        seconds = float(test.get("time", "0"))
-        is_drawn = random.Random(f"{seed} {name}").randrange(100) < int(percent)
-        if seconds >= (LONGEST_SECONDS if is_drawn else SLOW_SECONDS):
+    ranked = sorted((float(test.get("time", "0")), f"{test.get('classname')}.{test.get('name')}", report.name)
+                    for report in Path(build).glob("test-*_test.xml") for test in ElementTree.parse(report).iter("testcase"))
+    first_slow, first_slowest = (len(ranked) * percentile // 100 for percentile in (SLOW_FROM_PERCENTILE, SLOWEST_FROM_PERCENTILE))
+    slow = sorted(ranked[first_slow:first_slowest], key=lambda test: random.Random(f"{seed} {test[1]}").random())
+    for _, name, report_name in slow[len(slow) * int(percent) // 100:] + ranked[first_slowest:]:
+        if report_name == f"test-{program}.xml":
             print(name)
 
 

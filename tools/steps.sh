@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# Sourced by test.sh and test_platforms.sh: runs suites side by side, shows their output one after another, and adds their counts.
+# Sourced by test.sh, test_platforms.sh and test_slice.sh: runs suites side by side, shows their output one after another, and adds their counts.
 . tools/report.sh
 
 begin_steps() {  # begin_steps DIRECTORY: for the logs

@@ -1,19 +1,19 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# test_platforms.sh BUILD [SECONDS]: the part of CI after `make test`: armhf, the sanitizers, an upgrade from the last release,
-# one seed of the fault test, and a sample of the growth test by number.
-# The unit tests are a sample, which the commit or SEED selects: modules until SECONDS have passed
-# (unit_sample.sh), and in each a tenth of the tests that were slow in `make test` (slow_tests.py).
+# test_platforms.sh BUILD: the part of CI after `make test`: armhf, the sanitizers, an upgrade from the last release, one seed of
+# the fault test, a sample of the growth test by number, and a slice of the other suites (test_slice.sh).
+# The unit tests are a sample of modules (unit_sample.sh), with a tenth of the tests that were slow in `make test` (slow_tests.py).
+# SEED selects the samples and the slice. By default it is the hash of the commit's files, which a new message or parent does not change.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 . tools/steps.sh
-build=$1 seed=${SEED:-$(git rev-parse --short=8 HEAD)} deadline=$(($(date +%s) + ${2:-3600}))
+build=$1 seed=${SEED:-$(git rev-parse --short=8 'HEAD^{tree}')}
 unset SEED
-sample=(env SEED="$seed" DEADLINE="$deadline" SLOW_SAMPLE="$build $seed 10")
+sample=(env SEED="$seed" SLOW_SAMPLE="$build $seed 10")
 arm=armhf-trixie  # as in the board's image
 
 begin_steps build/platform-results
-echo "The sample of unit tests has SEED=$seed"
+echo "The samples and the slice have SEED=$seed"
 # Only one apt-get can run at a time.
 build_or_exit tools/deps.sh --only g++-arm-linux-gnueabihf qemu-user-static libcjson-dev
 build_or_exit tools/boot/deps.sh qemu-system-arm
@@ -32,6 +32,7 @@ first=$!
 } &
 second=$!
 step sanitize "${sample[@]}" nice tools/sanitize.sh --sample
+step slice tools/test_slice.sh "$build" "$seed"
 for name in armhf-pod armhf-unit; do show_suite $name $second; done
 for name in chaos numbers numbers-always upgrade; do show_suite $name $first; done
 close_steps

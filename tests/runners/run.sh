@@ -116,22 +116,23 @@ ROOM=json expect "0 1 0" "a missing binary" "$TOP/tools/unit.sh" "$scratch"
 SAYS="skipped 1: needs root" expect "1 0 1" "a skipped unit test" unit "$good$(skip 'needs root')" true
 CI=true expect "1 1 1" "skipped unit tests in CI" unit "$good$(skip 'needs root')$(skip 'no oracle')" true
 
-# sample SEED PERCENT [SECONDS]: prints the filter that a binary gets, one of whose tests was slow
+# sample PERCENT [FACTOR]: prints the filter that a binary gets. Its 100 tests took from 1 to 100 ms, times the factor.
 sample() {
+  local n
   mkdir -p "$scratch/times"
-  echo "<testsuites>$good<testcase classname='A' name='Slow' time='${3:-1}'/></testsuites>" > "$scratch/times/test-base_test.xml"
-  SLOW_SAMPLE="$scratch/times $1 $2" unit "$good" 'echo "filter $GTEST_FILTER;" >&3' 3>&1
+  for n in {1..100}; do echo "<testcase classname='A' name='T$n' time='$((n * ${2:-1}))e-3'/>"; done |
+    sed '1s/^/<testsuites>/; $s,$,</testsuites>,' > "$scratch/times/test-base_test.xml"
+  SLOW_SAMPLE="$scratch/times 1 $1" unit "$good" 'echo "filter $GTEST_FILTER;" >&3' 3>&1
 }
-SAYS=":A.Slow;" expect "1 0 1" "a slow test outside the sample" sample 1 0
-GTEST_FILTER=-A.B SAYS="filter -A.B:A.Slow;" expect "1 0 1" "a sample with a filter" sample 1 0
-GTEST_FILTER=-A.B SAYS="filter -A.B;" expect "1 0 0" "a slow test in the sample" sample 1 100
-SAYS=":A.Slow;" expect "1 0 1" "a test too long for any sample" sample 1 100 9
+SAYS=":A.T86:" expect "1 0 15" "slow tests outside the sample" sample 0
+GTEST_FILTER=-A.B SAYS="filter -A.B:A.T98:A.T99:A.T100;" expect "1 0 3" "the slowest tests are in no sample" sample 100
+for factor in 1 1000; do expect "1 0 9" "a sample's size does not depend on the speed" sample 50 $factor; done
 
 listing='[ "$1" != --gtest_list_tests ] || printf "A.\n  Nft\n"; echo "filter $GTEST_FILTER;" >&3'
 emulated() { NOT_EMULATED=A.Nft unit "$good" "$listing" 3>&1; }
 SAYS=":A.Nft;" expect "1 0 1" "a test that the emulator cannot run" emulated
 
-# modules SECONDS SCRIPT: runs a sample of modules with so much time left. Each has the same binary.
+# modules SEED SCRIPT: runs a sample of modules. Each has the same binary.
 modules() {
   local folder
   unit "$good" "$2" > /dev/null
@@ -141,20 +142,14 @@ modules() {
     cp "$scratch/base_test" "$scratch/modules/${folder##*/}_test"
     echo "build ${folder##*/}_test: phony" >> "$scratch/modules/build.ninja"
   done
-  SEED=1 DEADLINE=$(($(date +%s) + $1)) "$TOP/tools/unit_sample.sh" "$scratch/modules"
+  SEED=$1 "$TOP/tools/unit_sample.sh" "$scratch/modules"
 }
 all_modules=("$TOP"/tests/unit/*)
-expect "${#all_modules[@]} 0 0" "all modules in time" modules 9999 true
-SAYS="FAILED: store_test" expect "4 4 $((${#all_modules[@]} - 4))" "failing modules after the deadline" modules 0 false
-# The clock shows the number of binaries that have run, with the one that `modules` tries first.
-late_module() {
-  : > "$scratch/runs"
-  # shellcheck disable=SC2317
-  date() { wc -l < "$WORK/runs"; }
-  export -f date
-  GRACE=0 modules 5 'echo >> "$WORK/runs"; [ "$(wc -l < "$WORK/runs")" -le 5 ] || sleep 30'
-}
-SAYS="stopped at the deadline" expect "4 0 $((${#all_modules[@]} - 4))" "a module that outlasts the deadline" late_module
+expect "3 0 $((${#all_modules[@]} - 3))" "a sample of modules" modules 1 true
+expect "3 3 $((${#all_modules[@]} - 3))" "a sample of failing modules" modules 1 false
+for seed in 1 2; do modules $seed true > "$scratch/modules-$seed"; done
+modules 1 true > "$scratch/modules-again"
+passes 'cmp "$WORK"/modules-{1,again}; refuses differ cmp "$WORK"/modules-{1,2}'
 
 # sum STATUS OUTPUT: what `make test` makes of a suite that prints this and ends so
 sum() {
@@ -184,4 +179,6 @@ printf '%s\n' 'from replay import replays' 'divisors = list(range(31))' \
 SAYS=flaky expect "29 1 0" "a flaky replay" python3 "$scratch/replays/run.py"
 
 . "$TOP/tests/runners/test_all.sh"
+. "$TOP/tests/runners/slice.sh"
+. "$TOP/tests/runners/layers.sh"
 close_report runners

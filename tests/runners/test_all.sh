@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# shellcheck shell=bash disable=SC2016
+# shellcheck shell=bash disable=SC2016,SC2119,SC2120
 # Sourced by run.sh: tools/test_all.sh in a tree of its own. Each fake suite runs the script build/NAME, which does not count as code.
 tree=$WORK/tree
 mkdir -p "$tree"/{tools,tests,build}
