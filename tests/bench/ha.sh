@@ -63,7 +63,7 @@ bench_failover() {
     start_server "$old"
   done
   settle
-  stop_writers 10000  # nothing that was acknowledged is lost
+  stop_writers 30000  # nothing that was acknowledged is lost
 }
 
 etcd_leads() { etcd_get "$(address "$1")" /metrics | grep -x "etcd_server_is_leader 1" > /dev/null; }  # etcd_leads N

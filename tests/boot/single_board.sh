@@ -49,7 +49,7 @@ check_limits() {
 daemon_memory() { on 1 "grep $1 /proc/\$(cat /run/coracle/coracle.pid)/status" | awk '{print $2}'; }  # daemon_memory FIELD: in KiB
 emulator_ms() { awk -v hz="$(getconf CLK_TCK)" '{print int(($14 + $15) * 1000 / hz)}' "/proc/$(cat device-1/qemu.pid)/stat"; }
 
-# Prints the emulator's CPU time from the start of the daemon to that of the client's container.
+# Prints the emulator's CPU time from the start of the daemon to that of the client's container. MEASURE_START=1 asks for it.
 measure_start() {
   local before
   on 1 '/etc/init.d/S60coracle stop && rm /var/lib/record/* && mkfifo /var/lib/record/started' >&2  # polling would be counted
@@ -87,7 +87,7 @@ run_single_board() {  # run_single_board BOARD ARCHITECTURE
   [ "$rss" -le "$(budget_of node.rss)" ] || fail "over the budget: $figures"
   [ "$anonymous" -le "$(budget_of node.rss.anonymous)" ] || fail "over the budget: $figures"
   check_limits
-  [ -z "${TIMED:-}" ] || figures+="; first Pod after $(measure_start) ms of CPU"
+  [ -z "${MEASURE_START:-}" ] || figures+="; first Pod after $(measure_start) ms of CPU"
   check_shutdown
   echo "summary: $figures"
 }

@@ -116,10 +116,9 @@ longest_gap_since() {
 }
 # stop_writers WORST_GAP_MS: also limits the longest time without an acknowledged write, as `timed` does
 stop_writers() {
-  local limit; limit=$(allowed_ms "$1")
   kill -TERM $WRITER
   wait $WRITER || { tail -n 20 "$WORK/$CASE.writer.log"; fail "the writer saw what must not be"; }
-  python3 "$TOP/tests/cluster/check.py" "$WORK/$CASE.writes" "$limit" $(for n in ${SERVERS:-1 2 3}; do address "$n"; done)
+  python3 "$TOP/tests/cluster/check.py" "$WORK/$CASE.writes" "$1" $(for n in ${SERVERS:-1 2 3}; do address "$n"; done)
 }
 
 # All servers up, one leader, everybody caught up: how every case begins.

@@ -49,7 +49,7 @@ gets_large_file() { get_from "$1" "$(pod_url "${@:2}")/large" 60 | cmp - "$(comm
 heals() {  # heals WHAT FROM TO
   local begin; begin=$(milliseconds)
   eventually 40 reaches "$2" "$3"
-  timed "$1" $(($(milliseconds) - begin)) 30000
+  timed "$1" $(($(milliseconds) - begin)) 70000
 }
 next_hop() {  # next_hop FROM TO: the host whose key WireGuard uses for TO's Pods
   local n key range

@@ -91,12 +91,10 @@ eventually_equal() {
     sleep 0.1
   done
 }
-# allowed_ms LIMIT: what a busy machine is allowed where an idle one needs LIMIT. TIMED=1 says that this one is idle.
-allowed_ms() { if [ -n "${TIMED:-}" ]; then echo "$1"; else echo $((2 * $1 + 10000)); fi; }
-timed() {  # timed WHAT MILLISECONDS LIMIT
-  local limit; limit=$(allowed_ms "$3")
-  echo "$1: $2 ms (limit: $limit ms)"
-  [ "$2" -le "$limit" ] || fail "$1 took $2 ms, more than $limit"
+# timed WHAT MILLISECONDS LIMIT: the limit must hold on a busy machine, so it finds only stalls. Exact times belong in the simulator.
+timed() {
+  echo "$1: $2 ms (limit: $3 ms)"
+  [ "$2" -le "$3" ] || fail "$1 took $2 ms, more than $3"
 }
 
 # A node of paper: Ready for 40 seconds, and nobody runs its pods.

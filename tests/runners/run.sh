@@ -6,7 +6,7 @@ set -uo pipefail
 . "$(dirname "$0")/../lib/runner.sh"
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-export TOP WORK=$scratch SHORTEST_WAIT=0 CI='' ROOM='' TIMED='' CASE_RECORDS='' FRESH=''
+export TOP WORK=$scratch SHORTEST_WAIT=0 CI='' ROOM='' CASE_RECORDS='' FRESH=''
 
 # expect "PASSED FAILED SKIPPED" WHAT COMMAND...: the closing line has these counts, and the exit status agrees
 expect() {
@@ -48,7 +48,7 @@ fails() { expect "0 1 0" "$1" suite "$1"; }
 passes 'equal x "$(echo a)" a; equal x "$(true)" ""; lacks x "$(echo a)" b; contains x "$(echo abc)" b'
 passes 'equal x "$(grep -c a /dev/null || true)" 0; if out=$(false); then exit 1; fi; out=$(false) || true'
 passes 'equal x "$(yes | head -n 1)" y; (false; true) & wait $! || true'
-passes 'refuses No ls /no/such; eventually 0 true; eventually_equal 0 "" processes "no such proces[s]"; timed x 2 1'
+passes 'refuses No ls /no/such; eventually 0 true; eventually_equal 0 "" processes "no such proces[s]"; timed x 2 2'
 passes 'prints_other_than a echo b'
 SAYS='FAILED: case.sh:1: status 1 at: false' fails 'false; true'
 fails 'false | true'
@@ -76,8 +76,7 @@ fails 'refuses "" true'
 fails 'refuses a sh -c "echo b; exit 1"'
 fails 'refuses "not found" no-such-command'
 fails 'ulimit -c 0; refuses a sh -c "echo a; kill -SEGV \$\$"'
-fails 'timed x 60000 5000'
-fails 'TIMED=1 timed x 2 1'
+fails 'timed x 2 1'
 fails 'echo "a.cc:1:2: runtime error: overflow"'
 
 expect "2 1 0" "a failure among cases" suite true false true

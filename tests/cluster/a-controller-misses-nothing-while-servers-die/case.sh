@@ -14,7 +14,7 @@ for _ in 1 2; do
   eventually 20 is_ready "$old"
 done
 more_acknowledged 20 10
-stop_writers 5000
+stop_writers 20000
 ks 1 -n "$NS" create configmap last > /dev/null
 wait $controller || { tail -n 20 "$WORK/$CASE.controller.log"; fail "the controller missed something"; }
 tail -n 1 "$WORK/$CASE.controller.log"

@@ -51,4 +51,4 @@ has_failed "$failing"
 more_acknowledged 20 20
 start_server "$failing"
 settle
-stop_writers 60000
+stop_writers 130000

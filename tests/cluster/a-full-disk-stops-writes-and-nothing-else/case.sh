@@ -65,4 +65,4 @@ kill "$watch"
 for n in $SERVERS; do free "$n"; done
 for n in $SERVERS; do eventually 10 roomy "$n"; done
 more_acknowledged 30 5
-stop_writers 20000
+stop_writers 50000

@@ -7,4 +7,4 @@ for _ in 1 2 3; do
   start_server "$old"
   eventually 20 is_ready "$old"
 done
-stop_writers 5000
+stop_writers 20000

@@ -24,4 +24,4 @@ more_acknowledged 30 10
 echo "leader: $before KiB before, $(memory "$busy" VmHWM) at most; newcomer: $(memory "$away" VmHWM) at most"
 [ $(($(memory "$busy" VmHWM) - before - ($(memory "$busy" RssFile) - code))) -le 8192 ]
 [ $(($(memory "$away" VmHWM) - $(memory "$away" VmRSS))) -le 8192 ]
-stop_writers 5000
+stop_writers 20000

@@ -26,4 +26,4 @@ for n in $(other_than "$old"); do deafen "$n" "$old"; done
 more_acknowledged 30 15
 for n in $SERVERS; do mend "$n"; done
 settle
-stop_writers 8000
+stop_writers 26000

@@ -7,4 +7,4 @@ sleep 3
 resume_daemon "$old"
 more_acknowledged 100 15
 settle
-stop_writers 8000
+stop_writers 26000

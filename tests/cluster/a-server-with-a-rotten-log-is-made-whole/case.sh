@@ -23,4 +23,4 @@ eventually_equal 20 StoreReplaced node_condition "$rotten" StoreDamaged reason
 eventually 20 test ! -e "$WORK/h$rotten/data/store.damaged"
 [ "$(on 1 member list | grep -c voter)" = 3 ] || { on 1 member list; fail "it has no vote again"; }
 more_acknowledged 30 10
-stop_writers 5000
+stop_writers 20000

@@ -6,4 +6,4 @@ lose "$slow_one" 10
 more_acknowledged 200 20
 mend "$slow_one"
 settle
-stop_writers 5000
+stop_writers 20000

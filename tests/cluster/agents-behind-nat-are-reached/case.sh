@@ -123,7 +123,7 @@ eventually 10 eval "! kill -0 $ticks"
 host 8 nft insert rule "$(either ip ip6)" site through drop
 began=$(milliseconds)
 refuses 'no tunnel to node "h9" answered' via 1 exec on-h9 -- true
-timed "the error for an unreachable node" $(($(milliseconds) - began)) 5000
+timed "the error for an unreachable node" $(($(milliseconds) - began)) 20000
 
 crash 7
 crash 9

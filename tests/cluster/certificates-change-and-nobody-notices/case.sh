@@ -58,7 +58,7 @@ eventually 20 is_ready $away
 ks 7 -n kube-node-lease delete lease h9 > /dev/null
 eventually 20 ks 7 -n kube-node-lease get lease h9  # the agent has written it again
 kill $watch
-stop_writers 4000
+stop_writers 18000
 
 # Twenty-one years later an authority has certified itself anew, with the same key: what was signed before is valid under
 # the new certificate, and what is signed now under the old one.

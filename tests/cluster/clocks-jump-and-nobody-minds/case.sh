@@ -54,4 +54,4 @@ nodes_ready "$behind" 4
 kill "$watch"
 contains "nodes" "$(cat "$seen")" Ready
 lacks "nodes" "$(cat "$seen")" NotReady
-stop_writers 3000
+stop_writers 16000

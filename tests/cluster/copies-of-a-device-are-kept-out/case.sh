@@ -30,5 +30,5 @@ stop_daemon "$agent"
 start_agent "$agent"; stop_daemon "$agent"; start_agent "$agent"
 ks 1 -n kube-node-lease delete lease "h$agent" > /dev/null
 eventually 15 ks 1 -n kube-node-lease get lease "h$agent"  # written again by the one that it is about
-stop_writers 3000
+stop_writers 16000
 rm -rf "$WORK/h9"

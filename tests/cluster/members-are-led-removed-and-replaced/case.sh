@@ -69,4 +69,4 @@ kill_daemon "$away"
 joins "$away" "$stays"
 equal "members" "$(on "$stays" member list | grep -c voter)" 3
 more_acknowledged 20 5
-stop_writers 3000
+stop_writers 16000

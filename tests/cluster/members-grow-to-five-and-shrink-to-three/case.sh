@@ -47,4 +47,4 @@ kill_daemon "$lost"
 more_acknowledged 20 10
 start_server "$lost"
 settle
-stop_writers 4000
+stop_writers 18000

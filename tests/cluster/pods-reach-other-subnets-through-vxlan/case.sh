@@ -90,7 +90,7 @@ for damage in 'ip link del vx.coracle0' 'ip link set vx.coracle0 down' 'ip route
   host 8 sh -ec "$damage"
   begin=$(date +%s%N)
   eventually 2 works
-  timed "repair after $damage" $((($(date +%s%N) - begin) / 1000000)) 2000
+  timed "repair after $damage" $((($(date +%s%N) - begin) / 1000000)) 14000
 done
 
 # The tunnel outlives its daemon, whose successor leaves it as it is. It goes with its last peer, and with `coracle stop`.

@@ -31,7 +31,7 @@ for n in $SERVERS; do
 done
 stop_daemon 9
 start_agent 9
-stop_writers 4000
+stop_writers 18000
 eventually 20 nodes_ready 6 4
 contains "nodes" "$(cat "$WORK/$CASE.nodes")" Ready
 lacks "nodes" "$(cat "$WORK/$CASE.nodes")" "NotReady"

@@ -36,4 +36,4 @@ kill_daemon "$lost"
 more_acknowledged 20 10
 start_server "$lost"
 settle
-stop_writers 5000
+stop_writers 20000

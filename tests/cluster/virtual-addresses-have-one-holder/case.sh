@@ -101,7 +101,7 @@ for address in $first $six; do eventually_equal 10 page page "$address"; done
 fail_over() {
   local times
   times=$(probe outage "$WORK/h6/data/pki" "$2" "https://$(in_url "$vip"):6443/api/v1/namespaces/default" "http://$(in_url "$first")" "http://[$six]")
-  timed "$1 (API, IPv4, IPv6: $times)" "$(tr ' ' '\n' <<< "$times" | sort -n | tail -n 1)" 2000
+  timed "$1 (API, IPv4, IPv6: $times)" "$(tr ' ' '\n' <<< "$times" | sort -n | tail -n 1)" 14000
 }
 is_whole() {  # is_whole N: it is back, and the client uses the only holder of each address
   eventually 20 on "$1" health

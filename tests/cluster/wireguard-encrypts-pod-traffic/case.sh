@@ -82,7 +82,7 @@ eventually 20 reaches 8 6
 begin=$(milliseconds)
 on 6 node revoke h8
 eventually 5 has_forgotten 6 "$old"
-timed "the revocation" $(($(milliseconds) - begin)) 3000
+timed "the revocation" $(($(milliseconds) - begin)) 16000
 is_cut_off 8 6
 contains "the check" "$(failed_check 6)" "h8 none - FAILED: it is revoked"
 host 8 "$CORACLE" stop --now --data-dir "$WORK/h8/data" --run-dir /run/coracle --pid-file "$WORK/h8/coracle.pid" --cgroup-parent "$CGROUP_PARENT-h8"

@@ -59,5 +59,5 @@ staying=$(uids plain)
 crash 7
 cut_at=$SECONDS
 eventually_equal 30 'fast local named tolerant' running_on 6
-timed "the failover" $(((SECONDS - cut_at) * 1000)) 15000
+timed "the failover" $(((SECONDS - cut_at) * 1000)) 40000
 equal "a Pod without the label" "$(uids plain)" "$staying"

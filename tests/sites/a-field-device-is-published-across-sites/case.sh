@@ -45,7 +45,7 @@ is_published() {  # is_published VALUE
   local begin; begin=$(milliseconds)
   echo "pod-payload $1" > "$FIELD/value"
   eventually 60 has_arrived "$1"
-  timed "the value $1" $(($(milliseconds) - begin)) 30000
+  timed "the value $1" $(($(milliseconds) - begin)) 70000
 }
 is_published "at first"
 crash 6

@@ -6,4 +6,4 @@ for n in $SERVERS; do
   eventually 20 is_ready "$n"
   more_acknowledged 30 10
 done
-stop_writers 4000
+stop_writers 18000

@@ -47,7 +47,7 @@ since() { echo $((($(date +%s%N) - $1) / 1000000)); }
 # The deaf Pod never ends by itself, and the others have an hour of grace: that each is gone shows what ended it.
 at=$(date +%s%N); kn delete pod deaf --timeout=120s; took=$(since "$at")
 [ "$took" -ge 1800 ] || fail "a deaf pod was gone after $took ms, with 2 s of grace"
-timed "a deaf pod with 2 s of grace" "$took" 4500
+timed "a deaf pod with 2 s of grace" "$took" 19000
 at=$(date +%s%N); kn delete pod polite --timeout=120s; took=$(since "$at")
 equal "the signal arrived" "$(cat "$WORK/polite/log")" term
 [ "$took" -ge 900 ] || fail "a polite pod was gone after $took ms, with a hook of 1 s"
