@@ -133,10 +133,10 @@ constexpr Option kOptions[] = {
         .help("addresses or DNS names of servers of the cluster to join, tried in turn"),
     OptionRow("server", "URL", &Config::server)
         .of(kDaemons | kApiCommand)
-        .computed_default("for a kubeconfig, the api-vip or https://<node-ip>:<port>")
-        .help("URL of a server: the one to join if `join` is not set, the one that a command asks, "
-              "or the one to put into a "
-              "kubeconfig"),
+        .computed_default("`coracle kubeconfig` uses the api-vip if the cluster has one, and "
+                          "otherwise https://<node-ip>:<port>")
+        .help("URL of a server. A daemon joins it if `join` is not set, a command sends its "
+              "requests to it, and `coracle kubeconfig` writes it into the new file"),
     OptionRow("token", "TOKEN", &Config::token)
         .of(kDaemons)
         .help("join token; not needed after this node has joined"),
@@ -195,8 +195,9 @@ constexpr Option kOptions[] = {
         .help("taint that the Node is created with"),
     OptionRow("memory-budget", "SIZE", &Config::memory_budget)
         .of(kDaemons)
-        .computed_default("an eighth of the RAM or of the cgroup's limit, but between 16Mi and "
-                          "256Mi, and more for agents")
+        .computed_default(
+            "an eighth of the RAM, or of the cgroup's limit, but at least 16Mi and at most 256Mi. "
+            "A server adds to this default for each agent that is connected to it")
         .help("memory that clients, peers, webhooks and registries can make the daemon use, from "
               "16Mi to 1Gi"),
     OptionRow("shutdown-grace-period", "DURATION", &Config::shutdown_grace_period)
@@ -267,8 +268,10 @@ constexpr Option kOptions[] = {
         .help("database size above which no new objects are accepted; a cluster setting"),
     OptionRow("backup-interval", "DURATION", &Config::backup_interval)
         .of(kServer)
-        .computed_default("12h in new clusters")
-        .help("time between scheduled backups, such as 6h or 1d; 0 disables them"),
+        .computed_default("12h in new clusters. To spare the flash, this default grows with the "
+                          "state, so that the files add at most 17 MB of writes a day")
+        .help("time between the backup files that this server writes to backup-dir, such as 6h or "
+              "1d; 0 disables them"),
     OptionRow("backup-dir", "DIR", &Config::backup_dir)
         .of(kServer)
         .computed_default("<data-dir>/backups")
@@ -309,18 +312,21 @@ constexpr Option kOptions[] = {
         .begins_group("Backups in S3")
         .of(kServer)
         .persistent()
-        .help("upload backups"),
+        .help("upload the cluster's backups to an S3 bucket"),
     OptionRow("etcd-s3-config-secret", "NAME", &Config::s3_config_secret)
         .of(kServer)
-        .help("Secret in kube-system with the options below; a cluster setting"),
-    OptionRow("etcd-s3-bucket", "NAME", &Config::s3_bucket).of(kServer).help("existing bucket"),
+        .help("name of a Secret in kube-system that holds the options below, with their names as "
+              "its keys; a cluster setting"),
+    OptionRow("etcd-s3-bucket", "NAME", &Config::s3_bucket)
+        .of(kServer)
+        .help("name of the bucket for the backups, which must already exist"),
     OptionRow("etcd-s3-folder", "PATH", &Config::s3_folder)
         .of(kServer)
-        .help("folder in the bucket"),
+        .help("folder in the bucket that holds the backups"),
     OptionRow("etcd-s3-endpoint", "HOST[:PORT]", &Config::s3_endpoint)
         .of(kS3Clients)
-        .computed_default("AWS")
-        .help("S3 server"),
+        .computed_default("Amazon S3")
+        .help("address of the S3 server"),
     OptionRow("etcd-s3-region", "NAME", &Config::s3_region)
         .of(kS3Clients)
         .computed_default("us-east-1")
@@ -328,42 +334,44 @@ constexpr Option kOptions[] = {
     OptionRow("etcd-s3-access-key", "ID", &Config::s3_access_key)
         .of(kS3Clients)
         .computed_default("$AWS_ACCESS_KEY_ID")
-        .help("access key"),
+        .help("ID of the access key that signs the requests to the S3 server"),
     OptionRow("etcd-s3-secret-key", "KEY", &Config::s3_secret_key)
         .of(kS3Clients)
         .computed_default("$AWS_SECRET_ACCESS_KEY")
-        .help("secret key"),
+        .help("secret part of that access key"),
     OptionRow("etcd-s3-session-token", "TOKEN", &Config::s3_session_token)
         .of(kS3Clients)
         .computed_default("$AWS_SESSION_TOKEN")
-        .help("session token"),
+        .help("session token, if the access key is a temporary one"),
     OptionRow("etcd-s3-endpoint-ca", "FILE", &Config::s3_endpoint_ca)
         .of(kS3Clients)
-        .help("the server's CA"),
+        .help("file with the CA certificates that verify the S3 server"),
     OptionRow("etcd-s3-skip-ssl-verify", &Config::s3_skip_ssl_verify)
         .of(kS3Clients)
         .persistent()
-        .help("accept any certificate"),
+        .help("accept any certificate from the S3 server, without verifying it"),
     OptionRow("etcd-s3-insecure", &Config::s3_insecure)
         .of(kS3Clients)
         .persistent()
-        .help("use plain HTTP"),
+        .help("connect to the S3 server with plain HTTP instead of HTTPS"),
     OptionRow("etcd-s3-bucket-lookup-type", "auto|dns|path", &Config::s3_bucket_lookup_type)
         .of(kS3Clients)
         .computed_default("auto")
-        .help("addressing style"),
+        .help("where requests name the bucket: dns puts it into the host name, path puts it into "
+              "the URL's path, and auto chooses by the endpoint"),
     OptionRow("etcd-s3-proxy", "URL", &Config::s3_proxy)
         .of(kS3Clients)
         .computed_default("$HTTPS_PROXY")
-        .help("HTTP proxy"),
+        .help("HTTP proxy for the connections to the S3 server"),
     OptionRow("etcd-s3-timeout", "DURATION", &Config::s3_timeout)
         .of(kS3Clients)
         .computed_default("5m")
-        .help("limit of each request"),
+        .help("time limit of each request to the S3 server"),
     OptionRow("etcd-s3-retention", "COUNT", &Config::s3_retention)
         .of(kServer)
-        .computed_default("backup-retention; in a Secret, 5")
-        .help("newest backups to keep; with 0, none is ever removed"),
+        .computed_default(
+            "the value of backup-retention, or 5 if the options come from etcd-s3-config-secret")
+        .help("how many of the newest backups the bucket keeps; with 0, none is ever removed"),
 
     OptionRow("cluster-cidr", "CIDR[,CIDR]", &Config::cluster_cidr)
         .begins_group("Network")
@@ -408,8 +416,9 @@ constexpr Option kOptions[] = {
     OptionRow("load-balancer", "nodes|none", &Config::load_balancer)
         .of(kServer)
         .default_value("nodes")
-        .help("how Services of type LoadBalancer are exposed: on the addresses of the nodes, or "
-              "not by Coracle; a cluster setting"),
+        .help("how Services of type LoadBalancer are exposed. With nodes, each gets an address "
+              "from load-balancer-pool, or the addresses of the nodes if there is no pool. With "
+              "none, Coracle leaves them to another implementation; a cluster setting"),
     OptionRow("load-balancer-pool", "RANGE", &Config::load_balancer_pool)
         .of(kServer)
         .help("addresses for Services of type LoadBalancer, as an address, a CIDR or FIRST-LAST; "
@@ -448,8 +457,9 @@ constexpr Option kOptions[] = {
         .help("maximum number of Pods on this node"),
     OptionRow("eviction-hard", "SIGNAL<LIMIT,...", &Config::eviction_hard)
         .of(kDaemons)
-        .computed_default("memory.available<100Mi or 5%, nodefs.available<1Gi or 10% (the smaller "
-                          "of each), nodefs.inodesFree<5%, pid.available<2%")
+        .computed_default(
+            "memory.available below 100Mi or 5%, whichever is less; nodefs.available below 1Gi or "
+            "10%, whichever is less; nodefs.inodesFree below 5%; pid.available below 2%")
         .help("thresholds at which Pods are evicted; a limit of 0 disables a signal"),
     OptionRow("system-reserved", "RESOURCE=AMOUNT,...", &Config::system_reserved)
         .of(kDaemons)
@@ -493,35 +503,41 @@ constexpr Option kOptions[] = {
     OptionRow("authentication-config", "FILE", &Config::authentication_config)
         .begins_group("OIDC")
         .of(kServer)
-        .help("AuthenticationConfiguration, instead of the options below; a cluster setting"),
-    OptionRow("oidc-issuer-url", "URL", &Config::oidc_issuer_url).of(kServer).help("provider"),
+        .help("file with an AuthenticationConfiguration, to use instead of the options below; a "
+              "cluster setting"),
+    OptionRow("oidc-issuer-url", "URL", &Config::oidc_issuer_url)
+        .of(kServer)
+        .help("URL of the OpenID Connect provider whose ID tokens are accepted"),
     OptionRow("oidc-client-id", "ID", &Config::oidc_client_id)
         .of(kServer)
-        .help("required audience"),
+        .help("client ID that a token must have as its audience"),
     OptionRow("oidc-ca-file", "FILE", &Config::oidc_ca_file)
-        .computed_default("the system's")
+        .computed_default("the system's CA certificates")
         .of(kServer)
-        .help("provider's CA"),
+        .help("file with the CA certificates that verify the provider"),
     OptionRow("oidc-username-claim", "CLAIM", &Config::oidc_username_claim)
         .computed_default("sub")
         .of(kServer)
-        .help("user name"),
+        .help("claim of the token that holds the user name"),
     OptionRow("oidc-username-prefix", "TEXT", &Config::oidc_username_prefix)
-        .computed_default("URL#, except for email")
+        .computed_default(
+            "the issuer's URL followed by #, or no prefix if the user name is the claim email")
         .of(kServer)
-        .help("its prefix; - for none"),
-    OptionRow("oidc-groups-claim", "CLAIM", &Config::oidc_groups_claim).of(kServer).help("groups"),
+        .help("text to put before each user name; the value - means no prefix"),
+    OptionRow("oidc-groups-claim", "CLAIM", &Config::oidc_groups_claim)
+        .of(kServer)
+        .help("claim of the token that holds the user's groups"),
     OptionRow("oidc-groups-prefix", "TEXT", &Config::oidc_groups_prefix)
         .of(kServer)
-        .help("their prefix"),
+        .help("text to put before each group name"),
     OptionRow("oidc-required-claim", "CLAIM=VALUE", &Config::oidc_required_claim)
         .of(kServer)
-        .help("required claim"),
+        .help("claim that a token must have, with exactly this value"),
     OptionRow("oidc-signing-algs", "LIST", &Config::oidc_signing_algs)
         .accumulates()
         .computed_default("RS256")
         .of(kServer)
-        .help("accepted algorithms"),
+        .help("algorithms with which a token may be signed"),
 
     OptionRow("private-registry", "FILE", &Config::private_registry)
         .begins_group("Images and firmware")
@@ -601,13 +617,14 @@ constexpr Option kOptions[] = {
     OptionRow("force", &Config::force)
         .of(kServer | kNodeCommand | kCertificateCommand | kVolumeCommand | kClaimBackupCommand |
             kResetCommand)
-        .help("with revoke: accept your own name or an unlisted one; with --finish: proceed "
-              "although some "
-              "nodes lack the new CA; with server and restore: replace former servers that still "
-              "have a quorum, or create a cluster although another one expects this device; with "
-              "volume and backup restore: give up the present data of the claim, and delete Pods "
-              "that cannot return; with retire: give up such claims and Pods; with reset: do not "
-              "ask"),
+        .help("proceed where the command would refuse or ask. `revoke` accepts your own "
+              "credential, or a name that is not listed. `rotate-ca --finish` proceeds although "
+              "some nodes lack the new CA. `server` and `restore` replace former servers that "
+              "still have a quorum. `server` also creates a cluster although another one expects "
+              "this device. `volume` and `backup restore` may give up the present data of the "
+              "claim, and delete Pods that cannot return. `backup delete` removes the only backup "
+              "of a claim or of the state. `node retire` gives up the node's claims, and Pods that "
+              "have no controller. `reset` asks no question"),
     OptionRow("keep-claims", &Config::keep_claims)
         .of(kResetCommand)
         .flag_only()
