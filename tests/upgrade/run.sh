@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `make upgrade-test`: runs this build beside each release, or beside the commit $RELEASE. Usage: run.sh BUILD [fixture | CASE...]
+# The suite `upgrade`: runs this build beside each release, or beside the commit $RELEASE. Usage: run.sh BUILD [fixture | CASE...]
 # With `fixture` it writes the fixture of `make test` that $FIXTURE_NAME names instead. $RELEASED names a ready binary of the release,
 # with its coracle-shim beside it; otherwise that commit is built from git, below build/.
 set -euo pipefail

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 # The first start on the data of the last release takes a backup, and later starts take none. Data of a newer format are
-# refused by name and stay as they are. `make upgrade-test` restores the backup with the release's own binary.
+# refused by name and stay as they are. The suite `upgrade` restores the backup with the release's own binary.
 # needs IPv4: the data of earlier releases has it
 FIXTURE_NAME=22a0b3ce . "$TOP/tests/upgrade/setup.sh"
 . "$TOP/tests/cluster/damage.sh"
