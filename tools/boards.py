@@ -150,7 +150,7 @@ def check_board(board: str) -> None:
     settings = dict(re.findall(r'^(BR2_\w+)="?(.*?)"?$', read(defconfig), re.M))
     link = f"{BUILDROOT}/configs/coracle_{board.replace('-', '_')}_defconfig"
     expect(link, "the target", os.path.realpath(link), os.path.realpath(defconfig))
-    for symbol, value in {"BR2_PACKAGE_CORACLE": "y", "BR2_CORACLE_DISK_IMAGE": "y", "BR2_ROOTFS_POST_SCRIPT_ARGS": board}.items():
+    for symbol, value in {"BR2_PACKAGE_CORACLE": "y", "BR2_CORACLE_AB_UPDATES": "y", "BR2_ROOTFS_POST_SCRIPT_ARGS": board}.items():
         expect(defconfig, symbol, settings.get(symbol), value)
     paths = re.findall(r"\$\(BR2_EXTERNAL_CORACLE_PATH\)/\.\./([^ \"]+)", read(defconfig))
     for path in paths:
@@ -159,7 +159,7 @@ def check_board(board: str) -> None:
     kernel = (f"linux-{settings['BR2_LINUX_KERNEL_CUSTOM_VERSION_VALUE']}.tar.xz" if "BR2_LINUX_KERNEL_CUSTOM_VERSION" in settings
               else os.path.basename(settings["BR2_LINUX_KERNEL_CUSTOM_TARBALL_LOCATION"]))
     need(defconfig, f"checksum of {kernel}", kernel in read("board-configs/common/patches/linux/linux.hash").split())
-    need(folder, "genimage.cfg", os.path.exists(f"{folder}/genimage.cfg"))
+    need(folder, "updates/genimage.cfg", os.path.exists(f"{folder}/updates/genimage.cfg"))
     for option in re.findall(r"^([^#\s:]+):", read(f"{folder}/config.yaml"), re.M):
         need(f"{folder}/config.yaml", f"option {option}", option in option_names())
     need("docs/boards.md", f"row for {board}", f"\n| `{board}` |" in read("docs/boards.md"))

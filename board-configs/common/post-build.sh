@@ -6,6 +6,10 @@ common=$(dirname "$0")
 board=$common/../$2
 . "$common/updates/build.sh"
 
+if ! grep -qx BR2_CORACLE_AB_UPDATES=y "$BR2_CONFIG"; then
+	echo "Disks with one root partition are no longer built; enable BR2_CORACLE_AB_UPDATES and U-Boot or GRUB" >&2
+	exit 1
+fi
 install -d "$1/boot"
 install -D -m 0644 "$board/config.yaml" "$1/etc/coracle/config.yaml"
 # The random seed is saved on the data partition, which S05partitions mounts.
@@ -19,6 +23,4 @@ esac
 if [ -e "$board/inittab" ] && logins=$(grep -v '^#' "$board/inittab" | grep -vxFf "$1/etc/inittab"); then
 	echo "$logins" >> "$1/etc/inittab"
 fi
-if has_ab_updates; then
-	configure_rauc "$1"
-fi
+configure_rauc "$1"

@@ -1,11 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=sh
-# The steps of post-build.sh and post-image.sh for BR2_CORACLE_AB_UPDATES. The caller sets common and board to those directories.
+# The steps of post-build.sh and post-image.sh that set up RAUC. The caller sets common and board to those directories.
 # shellcheck disable=SC2154
-
-has_ab_updates() {
-	grep -qx BR2_CORACLE_AB_UPDATES=y "$BR2_CONFIG"
-}
 
 # Sets keys to the directory of key.pem and cert.pem.
 find_signing_key() {

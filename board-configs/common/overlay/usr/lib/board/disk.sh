@@ -20,12 +20,12 @@ partition() {
 	return 1
 }
 
-# Prints the partition with the label coracle-data, or else the one that has this role in the standard layouts.
+# Prints the partition with the label coracle-data, or else the one that has this role in the standard layout.
 data_partition() {
 	for device in "$(root_disk)"[p0-9]*; do
 		[ "$(e2label "$device" 2> /dev/null)" != coracle-data ] || { echo "$device"; return; }
 	done
-	partition "$(has_two_slots && echo 4 || echo 3)"
+	partition 4
 }
 
 has_two_slots() {

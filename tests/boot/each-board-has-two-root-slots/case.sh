@@ -16,8 +16,7 @@ for defconfig in "$TOP"/board-configs/*/defconfig; do
     head -c 512 /dev/urandom > "images/$file"
   done
 
-  post_image "$name" /dev/null
-  equal "partition 3 of $name without A/B updates" "$(label_of 3)" coracle-data
+  refuses "enable BR2_CORACLE_AB_UPDATES" env BR2_CONFIG=/dev/null "$COMMON/post-build.sh" target "$name"
   post_image "$name" "$defconfig"
   equal "partition 4 of $name" "$(label_of 4)" coracle-data
   equal "the slots of $name" "$(slot_state get-primary) $(slot_state get-state B)" "A bad"
