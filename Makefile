@@ -27,7 +27,6 @@
 BUILD ?= build/release
 CROSS ?=
 BOARD ?=
-UPDATES ?=
 PREFIX ?= /usr/local
 DESTDIR ?=
 
@@ -91,7 +90,7 @@ image: $(if $(BOARD),coracle,product)
 	@$(if $(BOARD),tools/boot/build.sh $(BUILD) $(BOARD),tools/image.sh $(PRODUCT))
 
 # An image that exists is started as it is, with whatever IMAGES and OVERLAY it was built.
-BOOT_IMAGE = build/boot/$(BOARD)$(if $(UPDATES),-$(UPDATES))
+BOOT_IMAGE = build/boot/$(BOARD)
 boot: deps
 	@$(if $(BOARD),,$(error name a board: make boot BOARD=qemu-aarch64, BOARD=qemu-armv7 or BOARD=qemu-x86_64))
 	@test -e $(BOOT_IMAGE)/disk.img || $(MAKE) --no-print-directory image

@@ -4,10 +4,8 @@
 BOARD_TOOL=$TOP/tools/boot/board.py
 PATIENCE=900  # seconds, for anything that an emulated board does on a busy machine
 
-run_builder() {  # run_builder IMAGE
-  UPDATES=$([[ $1 != *-rauc ]] || echo rauc) "$TOP/tools/boot/build.sh" "$BUILD_DIR" "${1%-rauc}"
-}
-build_image() { PARTS=ready OUTPUT=$PWD/${2:-$1} run_builder "$1"; }  # build_image IMAGE [DIRECTORY]
+run_builder() { "$TOP/tools/boot/build.sh" "$BUILD_DIR" "$1"; }  # run_builder BOARD
+build_image() { PARTS=ready OUTPUT=$PWD/${2:-$1} run_builder "$1"; }  # build_image BOARD [DIRECTORY]
 
 mac_of() { echo "52:54:00:00:00:0$1"; }
 address_of() { echo "172.30.0.1$1"; }

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The bootable images on emulated boards, which share a bridge in namespaces of their own. Usage: run.sh BUILD [CASE...]
-# A case is tests/boot/<what-happens>/case.sh, or in tests/NAME with SUITE=NAME. It names its images in a line "# boards: BOARD...",
-# where BOARD-rauc is the variant with A/B updates. Debian packages in a line "# packages: ..." are unpacked into build/debian/boot-tests.
+# A case is tests/boot/<what-happens>/case.sh, or in tests/NAME with SUITE=NAME. It names its images in a line "# boards: BOARD...".
+# Debian packages in a line "# packages: ..." are unpacked into build/debian/boot-tests.
 set -euo pipefail
 . "$(dirname "$0")/../lib/runner.sh"
 use_build "$1"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # build.sh BUILD BOARD: `make image BOARD=...`. Makes the bootable disk image build/boot/BOARD/disk.img.
 # BUILD holds a coracle for this machine; one for another architecture is cross-compiled. tools/boot/README.md has the variables
-# IMAGES, MODULES, OVERLAY, UPDATES, VERSION, RAUC_CERT and RAUC_KEY. PROGRAMS names a build to take the board's programs from, and
+# IMAGES, MODULES, OVERLAY and VERSION. PROGRAMS names a build to take the board's programs from, and
 # OUTPUT another directory for the result. PARTS=only stops after downloading and compiling, and PARTS=ready skips those.
 set -euo pipefail
 umask 022
@@ -18,25 +18,20 @@ case $board in
   qemu-x86_64) arch=amd64 triplet=x86_64-linux-gnu flavour=amd64 platform=linux/amd64 bus=virtio_pci ;;
   *) die "cannot build an image for BOARD=$board; use qemu-aarch64, qemu-armv7 or qemu-x86_64 (other boards: board-configs/README.md)" ;;
 esac
-case ${UPDATES:-}:$board in
-  :* | rauc:qemu-armv7 | rauc:qemu-x86_64) ;;
-  rauc:*) die "UPDATES=rauc is available only with BOARD=qemu-armv7 or qemu-x86_64" ;;
-  *) die "unknown UPDATES=$UPDATES; the only value is rauc" ;;
-esac
+[ -z "${UPDATES:-}" ] || die "UPDATES is no longer supported; the Buildroot images have A/B updates (docs/boards.md)"
 read -ra archives <<< "${IMAGES:-}"
 for archive in "${archives[@]}"; do [ -e "$archive" ] || die "IMAGES: $archive does not exist"; done
 [ -z "${OVERLAY:-}" ] || [ -d "$OVERLAY" ] || die "OVERLAY: $OVERLAY is not a directory"
 version=${VERSION:-$(git --git-dir=.git describe --always 2> /dev/null || echo unknown)}
 [[ $version =~ ^[A-Za-z0-9._+~-]+$ ]] || die "VERSION may have only letters, digits and . _ + ~ -"
 
-out=${OUTPUT:-build/boot/$board${UPDATES:+-$UPDATES}}
+out=${OUTPUT:-build/boot/$board}
 kernel=build/debian/kernel-$arch userland=build/debian/userland-$arch
 work=$out/work root=$out/work/root
 if [ -z "${PROGRAMS:-}" ] && [ "$arch" = "$(dpkg --print-architecture)" ]; then PROGRAMS=$host_build; fi
 programs=${PROGRAMS:-build/$arch-trixie}
 . tools/boot/root.sh
 . tools/boot/disk.sh
-[ -z "${UPDATES:-}" ] || . tools/boot/rauc.sh
 
 obtain_parts() {
   tools/boot/deps.sh
@@ -44,7 +39,6 @@ obtain_parts() {
   tools/debian_unpack.sh bookworm "$arch" "$kernel" "linux-image-$flavour!"
   # Debian 13's programs and libraries have a time_t of 64 bits on every architecture.
   tools/debian_unpack.sh trixie "$arch" "$userland" busybox-static crun e2fsprogs fdisk 'util-linux!' 'tzdata!' 'drbd-utils!'
-  [ -z "${UPDATES:-}" ] || obtain_rauc
 }
 
 [ "${PARTS:-}" = ready ] || obtain_parts
@@ -56,13 +50,12 @@ echo "assembling the image for $board"
 make_kernel "$work/vmlinuz"
 make_initramfs "$work/initrd"
 make_root
-[ -z "${UPDATES:-}" ] || add_rauc
 [ -z "${OVERLAY:-}" ] || copy_tree "$OVERLAY"
 mksquashfs "$root" "$work/root.squashfs" -comp lz4 -Xhc -noappend -quiet -no-progress
-if [ -z "${UPDATES:-}" ]; then make_disk; else make_rauc_disk; fi
+make_disk
 list_footprint > "$out/footprint.txt"
 echo "$board" > "$out/board"
 mv "$work"/{vmlinuz,initrd,root.squashfs,disk.img} "$out"
 rm -rf "$work"
 (cd "$out" && stat -c '%10s  %n' vmlinuz initrd root.squashfs disk.img)
-echo "The image is $out/disk.img. Start it with: make boot BOARD=$board${UPDATES:+ UPDATES=$UPDATES}"
+echo "The image is $out/disk.img. Start it with: make boot BOARD=$board"

@@ -82,10 +82,6 @@ class Device:
         subprocess.run(["mcopy", "-o", "-i", self.boot_partition(), "-", f"::{name}"], input=content, check=True)
 
     def boot_options(self, machine: Machine, append: str) -> list[str]:
-        if (self.directory / "image/u-boot.bin").exists():
-            if append:
-                raise DeviceError("this image boots through U-Boot, which sets the kernel command line")
-            return ["-bios", "image/u-boot.bin"]
         # QEMU acts as the boot loader, with the files of the boot partition.
         subprocess.run(["mcopy", "-n", "-i", self.boot_partition(), "::vmlinuz", "::initrd", self.directory], check=True)
         return ["-kernel", "vmlinuz", "-initrd", "initrd", "-append", f"console={machine.console} {KERNEL_OPTIONS} {append}"]

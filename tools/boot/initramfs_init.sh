@@ -9,12 +9,7 @@ for module in /lib/modules/*/*.ko; do
   module=${module##*/}
   busybox modprobe "${module%.ko}"
 done
-device=/dev/vda2
-read -r words < /proc/cmdline
-for word in $words; do
-  case $word in root=*) device=${word#root=} ;; esac
-done
-busybox mount -t squashfs -o ro "$device" /root
+busybox mount -t squashfs -o ro /dev/vda2 /root
 busybox umount /proc
 busybox mount --move /dev /root/dev
 exec busybox switch_root /root /sbin/init

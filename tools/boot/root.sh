@@ -52,7 +52,7 @@ needed_libraries() { readelf -d "$1" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'; }
 find_library() {  # find_library NAME
   local sysroot="" file
   [ ! -d "$programs.sysroot" ] || sysroot=$programs.sysroot
-  for file in {"$userland","$userland-rauc","$sysroot"}/{usr/,}lib/"$triplet/$1"; do
+  for file in {"$userland","$sysroot"}/{usr/,}lib/"$triplet/$1"; do
     if [ -e "$file" ]; then echo "$file"; return; fi
   done
   die "cannot find the library $1 for $arch"

@@ -3,7 +3,6 @@
 # services.sh start|stop: runs the scripts of /etc/init.d in the order of their names, or in reverse to stop.
 if [ ! -e /run/partitions-mounted ]; then
   [ "$1" = stop ] || echo "No service is started, because the boot or the data partition could not be mounted."
-  [ "$1" = stop ] || ! grep -qw slot.trial /proc/cmdline || reboot  # an update that fails so is rolled back, too
   exit 1
 fi
 order=""
