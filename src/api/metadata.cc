@@ -182,8 +182,7 @@ void validate_first_finalizers(const Kind& kind, json::Node metadata, Errors& er
   }
 }
 
-// Upstream has no limit for these names. Indexes and queues hold keys in memory, and a server of
-// release 0.1.0 reads no snapshot that has a key of more than 4,096 bytes.
+// Upstream has no limit for these names, but indexes and queues hold keys in memory.
 void validate_name_length(const Kind& kind, json::Node metadata, Errors& errors) {
   constexpr size_t kPathSegmentBytesMax = 3968;
   if (kind.name_rule != NameRule::kPathSegment) return;

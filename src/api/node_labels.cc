@@ -12,10 +12,6 @@ constexpr std::string_view kMachineLabels =
     "topology.kubernetes.io/region,failure-domain.beta.kubernetes.io/zone,"
     "failure-domain.beta.kubernetes.io/region";
 
-constexpr std::string_view kServerRoles =
-    "node-role.kubernetes.io/control-plane,node-role.kubernetes.io/master,"
-    "node-role.kubernetes.io/etcd";
-
 bool is_within(std::string_view prefix, std::string_view domain) {
   return prefix == domain || prefix.ends_with(join({".", domain}));
 }
@@ -29,11 +25,6 @@ bool node_may_set_label(std::string_view key) {
   if (!is_within(prefix, "kubernetes.io") && !is_within(prefix, "k8s.io")) return true;
   return has_word(kMachineLabels, ',', key) || is_within(prefix, "kubelet.kubernetes.io") ||
          is_within(prefix, "node.kubernetes.io");
-}
-
-bool old_agent_may_set_label(std::string_view key) {
-  return !has_word(kServerRoles, ',', key) &&
-         !is_within(key.substr(0, key.find('/')), "node-restriction.kubernetes.io");
 }
 
 }  // namespace coracle::api

@@ -10,10 +10,8 @@ namespace coracle::api {
 // are placed by the others, so a node that could set them could attract Pods and their Secrets.
 bool node_may_set_label(std::string_view key);
 
-// An agent of release 0.1.0 reports no status until its Node has all labels of --node-label. It may
-// therefore also set the keys that this accepts. Later agents ask for kRestrictedLabelsGroup in
-// their certificate, which ends that right. A renewal never drops the group.
-bool old_agent_may_set_label(std::string_view key);
+// Every agent's certificate has this group. A server of release 0.2.0 lets an agent without it set
+// other labels too.
 inline constexpr std::string_view kRestrictedLabelsGroup = "coracle:restricted-labels";
 
 }  // namespace coracle::api

@@ -137,8 +137,6 @@ Result<std::string> ImageCommand::load(const std::string& path) {
 }
 
 Result<std::string> ImageCommand::load_file(const std::string& path) {
-  // A daemon of an earlier release knows only the short form.
-  if (config_.image_name.empty() && config_.platform.empty()) return ask({"image", "load", path});
   return ask({"image", "load", path, config_.image_name, config_.platform});
 }
 

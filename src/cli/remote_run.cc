@@ -78,13 +78,12 @@ void use_kubeconfig_defaults(const ApiSession& session, bool names_claim, Config
   }
 }
 
-// Released versions carry out `status` and `token` as ordinary requests. That still serves older
-// servers, and users who were given just those rights. Whoever may use Secrets in order to run
-// Pods, as with the role edit, was not given that right for join tokens.
+// `status` and `token` also work as ordinary requests, for users who were given just those rights.
+// Whoever may use Secrets in order to run Pods, as with the role edit, was not given that right for
+// join tokens.
 bool runs_as_requests(ApiSession& session, const RemoteCommand& command, int status) {
   if (command.is(RemoteCommand::kDirect)) return status == 200 || status == 404;
-  if (command.verb != "status" && command.verb != "token") return false;
-  if (status != 403) return status == 404;
+  if (status != 403 || (command.verb != "status" && command.verb != "token")) return false;
   const auto may = [&](std::string_view attributes) {
     http::Request review =
         session.new_request("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `coracle stop`: stops the Pods, the daemon and its supervisor, and removes what the kernel holds
 // for them. The daemon stops the Pods if it can, so that DNS and the API serve them to the end. If
-// it is absent, hangs or is an older release, this command does.
+// it is absent or hangs, this command does.
 #include <algorithm>
 #include <memory>
 #include <optional>

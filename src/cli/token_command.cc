@@ -16,7 +16,6 @@ namespace {
 
 constexpr std::string_view kSecrets = "/api/v1/namespaces/kube-system/secrets";
 
-// A server of release 0.1.0 does not tell it.
 Wall cluster_time(json::Node authority_answer, port_linux::Machine& machine) {
   return parse_rfc3339(authority_answer["time"].string()).value_or(machine.clock().trusted());
 }

@@ -153,7 +153,6 @@ class Calls::Running final : public http::ClientEvents {
   const uint64_t token;
   Mono until;
   bool sent = false;
-  bool is_short = false;
 
  private:
   Calls& calls_;
@@ -199,8 +198,8 @@ Result<api::ObjectRef> Calls::answer_offline(const Running& running) const {
 }
 
 void Calls::begin(Running& running) {
-  running.is_short = sends_short_heartbeats_ && is_heartbeat(running.call);
-  Result<http::Request> request = running.is_short ? short_heartbeat() : request_of(running.call);
+  Result<http::Request> request =
+      is_heartbeat(running.call) ? short_heartbeat() : request_of(running.call);
   if (!request) return ended(running, std::move(request).error());
   running.sent = true;
   running.until =
@@ -208,14 +207,7 @@ void Calls::begin(Running& running) {
   channel_->send(std::move(*request), running);
 }
 
-// A 404 to a short heartbeat means a server of release 0.1.0, or that the Lease is gone. The long
-// form tells which.
 void Calls::answered(Running& running, int status, std::string_view body) {
-  if (running.is_short && status == 404) {
-    sends_short_heartbeats_ = false;
-    return begin(running);
-  }
-  if (running.call.key.kind == &api::kLease && status == 404) sends_short_heartbeats_ = true;
   ended(running, read_answer(*running.call.key.kind, status, body));
 }
 
@@ -255,7 +247,6 @@ void Calls::forget(api::Caller& caller) {
 
 void Calls::link_up(http::Channel& channel) {
   channel_ = &channel;
-  sends_short_heartbeats_ = true;
   std::vector<Running*> waiting;
   for (const auto& each : running_) {
     if (!each->sent) waiting.push_back(each.get());

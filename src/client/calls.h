@@ -50,7 +50,6 @@ class Calls final : port::TurnEnd, port::Alarm {
   port::Clock& clock_;
   Witness& witness_;
   http::Channel* channel_ = nullptr;
-  bool sends_short_heartbeats_ = true;
   std::vector<std::unique_ptr<Running>> running_;  // in order of submission
   std::vector<std::unique_ptr<Running>> over_;     // freed at the end of the turn
   Answers answers_{clock_};

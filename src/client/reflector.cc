@@ -90,7 +90,6 @@ std::string Reflector::offer_known() {
   return base64url(digests);
 }
 
-// A server of release 0.1.0 names none, and has sent all.
 void Reflector::take_unchanged(std::string_view text) {
   const std::string bits = from_base64url(text).value_or("");
   const std::vector<api::ObjectRef> offered = std::exchange(offered_, {});

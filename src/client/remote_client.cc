@@ -50,7 +50,7 @@ bool is_server_list(const api::Object& object) {
          object.name() == "kubernetes";
 }
 
-// Such a server also sends the whole Node.
+// A kube-apiserver sends the whole Node.
 api::ObjectRef slim_node(const api::ObjectRef& node) {
   Result<api::ObjectRef> made =
       api::make_object(api::kNode, api::node_view(node->text()), node->version());

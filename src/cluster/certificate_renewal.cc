@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "api/monitoring/certificate_metrics.h"
-#include "api/node_labels.h"
 #include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -41,11 +40,6 @@ Wall renewal_time(const pki::CertificateFacts& facts) {
   return life.ns > 0 ? issued + Duration{life.ns / 3 * 2} : facts.not_before;
 }
 
-bool has_restricted_labels(const pki::CertificateFacts& facts) {
-  return std::ranges::find(facts.organizations, api::kRestrictedLabelsGroup) !=
-         facts.organizations.end();
-}
-
 Result<http::Request> renewal_request(const pki::KeyAndCertificate& own, port::Random& random) {
   const std::string public_key = TRY(pki::public_key_pem(own.key_pem, random));
   std::string claims;
@@ -63,7 +57,6 @@ Result<http::Request> renewal_request(const pki::KeyAndCertificate& own, port::R
   out.member("certificate", std::string_view(own.certificate_pem));
   out.member("publicKey", std::string_view(public_key));
   out.member("proof", std::string_view(proof));
-  out.member("restrictedLabels", true);
   out.end_object();
   return request;
 }
@@ -94,8 +87,7 @@ void CertificateRenewal::watch(const AgentIdentity& identity, std::string_view n
     renewing_ = false;
     return wait(std::max(due_ - issued_, seconds(1)));  // it has just been issued
   }
-  // Only once per start, since a server of release 0.1.0 does not add the group.
-  renewing_ = !facts || !has_restricted_labels(*facts);
+  renewing_ = !facts;
   if (facts && !node_address.empty() &&
       std::ranges::find(facts->names, node_address) == facts->names.end())
     renewing_ = true;
@@ -164,12 +156,11 @@ void CertificateRenewal::on_end() {
 void CertificateRenewal::on_cluster_time(std::string_view answer) {
   json::Tree tree;
   const Result<json::Node> root = tree.parse(answer);
-  // A server of release 0.1.0 does not tell it.
   const std::optional<Wall> told = root ? parse_rfc3339((*root)["time"].string()) : std::nullopt;
-  if (told) cluster_lead_ = *told - Wall{clock_.now().ns};
-  const Wall now = told.value_or(clock_.trusted());
-  renewing_ = now >= due_ || (told && now + kFutureIssue < issued_);
-  wait(renewing_ ? Duration{} : due_ - now);
+  if (!told) return failed("the server's answer has no time");
+  cluster_lead_ = *told - Wall{clock_.now().ns};
+  renewing_ = *told >= due_ || *told + kFutureIssue < issued_;
+  wait(renewing_ ? Duration{} : due_ - *told);
 }
 
 void CertificateRenewal::on_failed(std::string_view why) {

@@ -79,7 +79,6 @@ class CertificateRenewal final : http::ClientEvents, port::Alarm {
 
 Result<http::Request> renewal_request(const pki::KeyAndCertificate& own, port::Random& random);
 
-bool has_restricted_labels(const pki::CertificateFacts& facts);  // api/node_labels.h
 // When a certificate of ours shall be renewed: they are backdated by a fixed time.
 Wall renewal_time(const pki::CertificateFacts& facts);
 inline constexpr Duration kCertificateBackdate = seconds(int64_t{3650} * 86'400);

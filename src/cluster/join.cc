@@ -20,12 +20,10 @@ constexpr std::string_view kServerName = "kubernetes";
 Result<std::string> request_body(const Application& application) {
   json::Tree tree;
   const json::Node body = tree.make_object();
-  body.set("version", version_for_old_servers());
   body.set("release", std::string_view(kRelease.version));
   body.set("role", std::string_view(application.role));
   body.set("nodeName", std::string_view(application.node_name));
   body.set("publicKey", std::string_view(application.public_key));
-  body.set("restrictedLabels", true);
   if (!application.hardware.empty()) body.set("hardware", application.hardware);
   if (!application.fallback_name.empty()) body.set("fallbackName", application.fallback_name);
   json::Tree taints;

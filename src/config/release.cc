@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "base/unsupported_release.h"
 #include "store/replication/transport.h"
 
 namespace coracle {
@@ -24,8 +25,7 @@ Version read_version(std::string_view text) {
 
 }  // namespace
 
-const Release kRelease = {"coracle-release", CORACLE_VERSION,
-                          static_cast<uint8_t>(store::Dialect::kNewest)};
+const Release kRelease = {"coracle-release", CORACLE_VERSION, store::kProtocolNewest};
 const Source kSource = {CORACLE_COMMIT, CORACLE_COMMIT_DATE};
 
 std::string kubernetes_version(std::string_view release, std::string_view commit) {
@@ -54,16 +54,13 @@ Result<> check_release(bool server, std::string_view version, bool returns) {
                                  " cannot join a cluster of Coracle ", kRelease.version, "; "});
   if (version.empty() || theirs.major != ours.major)
     return fail(Code::kConflict, what + "bring the device to the version of the cluster first");
+  if (theirs.major == 0 && theirs.minor < 2)
+    return fail(Code::kConflict, unsupported_release("the joining device"));
   if (theirs.minor > ours.minor + newer_max)
     return fail(Code::kConflict, what + "upgrade the servers first");
   if (theirs.minor + older_max < ours.minor)
     return fail(Code::kConflict, what + "upgrade the device first");
   return {};
-}
-
-std::string_view version_for_old_servers() {
-  const Version ours = read_version(kRelease.version);
-  return ours.major == 0 && ours.minor == 2 ? "0.1.0" : &kRelease.version[0];
 }
 
 }  // namespace coracle

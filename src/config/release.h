@@ -15,7 +15,7 @@ namespace coracle {
 struct Release {
   char mark[16];
   char version[15];
-  uint8_t dialect;  // the newest that it speaks with other servers: store/replication/transport.h
+  uint8_t protocol_version;  // the newest between servers: store/replication/transport.h
 };
 extern const Release kRelease;
 
@@ -39,11 +39,7 @@ std::string_view short_commit(std::string_view commit);
 
 // Servers are upgraded one by one, so one that joins may be a minor release newer. It may be one
 // older only if it returns to its place, as after a firmware roll-back. Agents may be up to three
-// older, as kubelets may.
+// older, as kubelets may. None may be older than 0.2.
 Result<> check_release(bool server, std::string_view version, bool returns = false);
-
-// Servers of release 0.1.0 refuse an agent with a newer number, but work with those of 0.2. They
-// read only the "version" of a join request, which is this. Later servers read its "release".
-std::string_view version_for_old_servers();
 
 }  // namespace coracle

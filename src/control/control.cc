@@ -197,10 +197,6 @@ Result<std::string> ask_daemon(port_linux::Machine& machine,
   const json::Node answer = TRY(tree.parse(std::string_view(question.line).substr(0, end)));
   std::string text(answer["text"].string());
   if (answer["ok"].boolean()) return text;
-  if (text == kUnknownToServer)
-    return fail(Code::kMethodNotAllowed,
-                "the running daemon is an older release that does not support this command: "
-                "restart it with this release");
   return fail(text == kUnknownToAgent ? Code::kMethodNotAllowed : Code::kUnavailable, text);
 }
 

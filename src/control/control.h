@@ -22,9 +22,8 @@ std::string control_path(const std::string& run_dir);
 
 // As the first word, asks for the text of a listing to be a JSON document.
 inline constexpr std::string_view kJsonPrefix = "json";
-// How a server and an agent reject a request that they do not know. Clients of other releases
-// compare these texts.
-inline constexpr std::string_view kUnknownToServer = "unknown command";
+// How an agent rejects a request that it does not know. The commands of release 0.2.0 compare this
+// text.
 inline constexpr std::string_view kUnknownToAgent =
     "an agent runs on this machine; ask on one of the servers";
 

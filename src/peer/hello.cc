@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/unsupported_release.h"
 
 namespace coracle::peer {
 namespace {
@@ -67,6 +68,7 @@ Result<Hello> decode_hello(std::string_view bytes) {
 }
 
 std::string objection(const Hello& hello, const pki::MemberName& certified, const Hello& own) {
+  if (hello.newest < own.oldest) return unsupported_release("a server");
   if (!speaks(hello, own)) {
     return join({"the peer supports protocol versions ", versions(hello), " and this member ",
                  versions(own), ": upgrade the older one"});

@@ -15,12 +15,9 @@
 
 namespace coracle::peer {
 
-inline constexpr uint8_t kProtocolOldest = 1;
-inline constexpr uint8_t kProtocolNewest = static_cast<uint8_t>(store::Dialect::kNewest);
-
 struct Hello {
-  uint8_t oldest = kProtocolOldest;  // versions of the protocol that it speaks
-  uint8_t newest = kProtocolNewest;
+  uint8_t oldest = store::kProtocolOldest;  // versions of the protocol that it speaks
+  uint8_t newest = store::kProtocolNewest;
   uint64_t cluster = 0;
   uint64_t from = 0;
   uint64_t to = 0;

@@ -81,7 +81,7 @@ void Link::on_open() {
   anonymous_memory_.close();
   if (around_.memory != nullptr)
     member_memory_.open(*around_.memory, budget::reserved_owner(stream_->tls().peer().common_name));
-  // Older releases, too, stop serving when they are told that they were removed.
+  // A member stops serving when it is told that it was removed.
   if (store::supersedes(around_.own.cluster, name->cluster)) {
     refuse(removal(member_));
     why_ = "the cluster was reset or restored without that server";  // for our own log

@@ -279,13 +279,12 @@ void Peers::on_open(Link& link) {
   tell_others(link);
   if (!other.listed() && options_.callers != nullptr)
     options_.callers->on_unknown_member(link.address().host);
-  if (options_.clocks != nullptr)
-    options_.clocks->on_connected(link.member(), dialect(link.member()) >= store::Dialect::kClocks);
+  if (options_.clocks != nullptr) options_.clocks->on_connected();
 }
 
 void Peers::send_clock_report(std::string_view report) {
   for (const auto& [id, each] : remotes_) {
-    if (dialect(id) >= store::Dialect::kClocks) each->current->send_clock_report(report);
+    if (each->current != nullptr) each->current->send_clock_report(report);
   }
 }
 
@@ -314,10 +313,10 @@ void Peers::on_alarm(port::Timer&) {
   }
 }
 
-store::Dialect Peers::dialect(raft::NodeId member) const {
+uint8_t Peers::protocol_version(raft::NodeId member) const {
   const auto found = remotes_.find(member);
-  if (found == remotes_.end() || found->second->current == nullptr) return store::Dialect::kFirst;
-  return store::Dialect{std::min(own_.newest, found->second->current->hello().newest)};
+  if (found == remotes_.end() || found->second->current == nullptr) return own_.oldest;
+  return std::min(own_.newest, found->second->current->hello().newest);
 }
 
 void Peers::on_own_removal() {

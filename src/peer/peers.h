@@ -20,7 +20,7 @@ namespace coracle::peer {
 
 class ClockListener {
  public:
-  virtual void on_connected(raft::NodeId member, bool can_report) = 0;
+  virtual void on_connected() = 0;
   virtual void on_clock_report(raft::NodeId member, std::string_view report) = 0;
 
  protected:
@@ -45,7 +45,7 @@ struct PeersOptions {
   raft::NodeId self = raft::kNobody;
   std::vector<port::Endpoint> listen;  // all with the same port
   std::string build;                   // version, shown to the others
-  uint8_t newest = kProtocolNewest;    // dialect
+  uint8_t newest = store::kProtocolNewest;
   ClockListener* clocks = nullptr;
   CallerListener* callers = nullptr;
   budget::Pool* memory = nullptr;
@@ -97,7 +97,7 @@ class Peers final : public store::Transport,
   void set_members(std::span<const store::PeerAddress> members) override;
   void send(raft::Message message) override;
   void send_now(raft::Message message) override;
-  store::Dialect dialect(raft::NodeId member) const override;
+  uint8_t protocol_version(raft::NodeId member) const override;
   // Replaces every link by one with the present credentials. An open link carries messages until
   // its successor is open, but for no longer than kReplaceTime.
   void reconnect();

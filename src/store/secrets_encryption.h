@@ -15,9 +15,7 @@ class SecretsEncryption {
   void add_key(std::string_view entry);
   void seal_again();
 
-  bool needs_first_key() const {
-    return parts_.vault.lacks_keys() && raft_.all_speak(Dialect::kSealed);
-  }
+  bool needs_first_key() const { return parts_.vault.lacks_keys(); }
   void on_leader_changed() { seals_again_ = true; }
 
  private:

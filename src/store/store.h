@@ -177,7 +177,7 @@ class Store : public api::State {
 
   virtual Membership& membership() = 0;
   // A node has shown that it lives: the listeners of the leader are told, and nothing is written.
-  // False: nobody leads, or an older release does that listens to written Leases alone.
+  // False: nobody leads.
   virtual bool vouch(std::string_view node) = 0;
 
   // The bytes of a backup file, pulled piece by piece while work goes on: the state as it is now,

@@ -109,7 +109,7 @@ RELEASE_COMPARISONS = [
           for row, text in (("write.ha", "three servers: creates/s"), ("read.ha", "three servers: gets/s"))),
         *((f"write.follower.c{n}", f"creates/s through a follower, {clients(n)}", True, 0.9) for n in (1, 64)),
         *((f"pods.create.c{n}", f"Pod creates/s, {clients(n)}", True, 0.8) for n in (1, 64)),
-        ("pods.stored", "database bytes for a Pod", False, 1 / 1.3), ("lease.flash", "MB a day for one Lease", False, 1))]
+        ("pods.stored", "database bytes for a Pod", False, 1.05), ("lease.flash", "MB a day for one Lease", False, 1))]
 
 ARM_COMPARISONS = [
     Comparison(f"arm.{name}{part}", f"{what}: {where}", f"released.arm.{name}{part}", "eb61e35f", False, None if part else target)

@@ -17,14 +17,14 @@ run_daemon() {  # run_daemon N VERB OPTIONS...: in the background, as an init sy
   disown $!
   eventually 5 test -s "$WORK/h$n/coracle.pid"
 }
-# make_release FILE VERSION DIALECT: this program as another release, by writing over src/config/release.cc's words
+# make_release FILE VERSION PROTOCOL: this program as another release, by writing over src/config/release.cc's words
 make_release() {
   python3 - "$CORACLE" "$@" << 'END'
 import os, sys
-program, out, version, dialect = sys.argv[1:]
+program, out, version, protocol = sys.argv[1:]
 data = bytearray(open(program, "rb").read())
 at = data.index(b"coracle-release\0") + 16
-data[at:at + 16] = version.encode().ljust(15, b"\0") + bytes([int(dialect)])
+data[at:at + 16] = version.encode().ljust(15, b"\0") + bytes([int(protocol)])
 open(out, "wb").write(data)
 os.chmod(out, 0o755)
 END

@@ -28,15 +28,12 @@ class PeerTransport final : public store::Transport {
       known_.insert(member.id);
   }
   void send(raft::Message message) override;
-  store::Dialect dialect(raft::NodeId) const override { return spoken; }
   void send_snapshot(raft::Message message, std::unique_ptr<store::SnapshotSource> rows) override;
 
   // The machine of a dead member refuses a call.
   void refuse_call_to(raft::NodeId member) { events_->on_absent(member); }
 
   store::TransportEvents& events() { return *events_; }
-
-  store::Dialect spoken = store::Dialect::kNewest;
 
  private:
   friend class PeerNet;

@@ -6,7 +6,7 @@
 set -euo pipefail
 . "$(dirname "$0")/../lib/runner.sh"
 if [ $# = 1 ] && [ -z "${RELEASE:-}${RELEASED:-}" ]; then
-  for release in 50f4532 eb61e35f 22a0b3ce; do
+  for release in 22a0b3ce eb61e35f 50f4532; do
     RELEASE=$release WORK_NAME=upgrade-$release run_part "$TOP/build/upgrade-$release.log" "$0" "$1"
   done
   close_report upgrade
@@ -14,15 +14,11 @@ if [ $# = 1 ] && [ -z "${RELEASE:-}${RELEASED:-}" ]; then
 fi
 [ "$(id -u)" != 0 ] || RELEASED=$("$TOP/tools/released.sh")
 export RELEASED
-names=(a-live-cluster-is-upgraded one-server-is-rolled-back one-of-three-is-rolled-back)
-case ${RELEASE:-50f4532} in
-  50f4532)
-    names+=(running-pods-pass-between-releases a-long-name-of-the-release-stays-usable an-agent-of-the-release-keeps-its-labels
-      former-members-of-the-release-are-fenced tunnels-pass-servers-of-the-release running-pods-of-the-release-are-adopted
-      devices-outlast-an-upgrade-and-its-reversal) ;;
-  eb61e35f)
-    names+=(running-pods-pass-between-releases a-long-name-of-the-release-stays-usable
-      an-upgrade-adopts-settings-and-repairs-ranges added-pod-ranges-need-upgraded-nodes) ;;
+# Only the previous release runs beside this one. The two commits of 0.1.0 are refused, but what they have stored must open.
+case ${RELEASE:-22a0b3ce} in
+  50f4532) names=(nodes-of-the-first-release-are-refused a-long-name-of-the-release-stays-usable running-pods-of-the-release-are-adopted) ;;
+  eb61e35f) names=(nodes-of-the-first-release-are-refused an-upgrade-adopts-settings-and-repairs-ranges) ;;
+  *) names=(a-live-cluster-is-upgraded one-server-is-rolled-back one-of-three-is-rolled-back running-pods-pass-between-releases) ;;
 esac
 [ $# = 1 ] || names=("${@:2}")
 [ "${2:-}" != fixture ] || names=(the-release-writes-the-fixture)

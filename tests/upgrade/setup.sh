@@ -18,12 +18,9 @@ start_released_with_token() {  # start_released_with_token N TOKEN OPTIONS...
   eventually 20 ks "$1" -n kube-system get secret "bootstrap-token-${2%%.*}"
 }
 
-# The first release reads only its own backups. Later ones restore the one that this build takes at the upgrade.
-is_first_release() { [ "${RELEASE:-50f4532}" = 50f4532 ]; }
-back_up_for_first_release() { ! is_first_release || released on "$1" backup "$WORK/h$1/own.backup"; }  # back_up_for_first_release N
 restore_released() {  # restore_released N: as the manual says, from the backup of the first upgrade
-  local data=$WORK/h$1/data backup=$WORK/h$1/own.backup
-  is_first_release || backup=$(echo "$data/backups/h$1"_upgrade-000001-*.backup)
+  local data=$WORK/h$1/data backup
+  backup=$(echo "$data/backups/h$1"_upgrade-000001-*.backup)
   mv "$data/store" "$data/store.newer"
   rm -f "$data/member.json" "$data/format.json"
   host "$1" "$RELEASED" restore "$backup" --data-dir "$data" --node-name "h$1"

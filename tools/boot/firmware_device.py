@@ -44,8 +44,6 @@ class FirmwareDevice(Device):
 
     def boot_options(self, machine: Machine, append: str) -> list[str]:
         image, watchdog = self.directory / "image", ["-device", "i6300esb"]
-        if not (image / "boot.scr").exists() and not (image / "grub.cfg").exists():
-            return [*watchdog, "-kernel", f"image/{find_kernel(image)}", "-append", f"console={machine.console} root=/dev/vda2 ro {append}"]
         if append:
             raise DeviceError("this image has a boot loader, which sets the kernel command line")
         return [*watchdog, "-bios", "image/u-boot.bin"] if (image / "boot.scr").exists() else watchdog

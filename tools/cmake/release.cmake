@@ -1,11 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Sets release_version, release_commit and release_date, which is that of the commit.
 
-# Build directories of release 0.1.0 have its default in their cache. An option on the command line replaces the help text.
-get_property(version_help CACHE CORACLE_VERSION PROPERTY HELPSTRING)
-if(CORACLE_VERSION STREQUAL "0.1.0" AND version_help STREQUAL "version printed by `coracle version`")
-  unset(CORACLE_VERSION CACHE)
-endif()
 set(CORACLE_VERSION "" CACHE STRING "replaces the project's version")
 set(CORACLE_COMMIT "" CACHE STRING "the commit of sources that are neither a checkout nor a git archive")
 set(CORACLE_COMMIT_DATE "" CACHE STRING "the date of that commit, in RFC 3339")

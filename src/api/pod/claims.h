@@ -20,14 +20,12 @@ inline constexpr std::string_view kProvisionedBy = "pv.kubernetes.io/provisioned
 // Of a volume, "true": its node sees to it that it holds no more than its capacity.
 inline constexpr std::string_view kQuota = "coracle.io/quota";
 // Of a local-path volume, "true": its node has made the directory, so a missing one is a loss.
-// "false": it has not. Absent: the node may be of release 0.1.0, which does not say so.
+// "false": it has not. Absent: not known, as for a volume that release 0.1.0 has provisioned.
 inline constexpr std::string_view kDirectoryCreated = "coracle.io/directory-created";
 // Of a volume: no new Pod may use it. The value says why.
 inline constexpr std::string_view kVolumeLocked = "coracle.io/locked";
 // Of a Node: the directory below which its local-path volumes lie.
 inline constexpr std::string_view kStorageDirectory = "coracle.io/storage-directory";
-// Of a Node, "true": it sets kDirectoryCreated.
-inline constexpr std::string_view kReportsDirectories = "coracle.io/reports-directories";
 
 // The claim that a volume of a pod names, or that is made for it; empty: it has none.
 std::string claim_of(json::Node volume, std::string_view pod_name);

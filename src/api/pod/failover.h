@@ -12,7 +12,7 @@ namespace coracle::api {
 
 inline constexpr std::string_view kFailoverLabel = "coracle.io/failover";
 // Of a Node that runs such a Pod, and therefore sends heartbeats more often. The value is its boot
-// ID, because an older release that it is rolled back to would leave the annotation in place.
+// ID, so the annotation ends with that boot.
 inline constexpr std::string_view kFastHeartbeatAnnotation = "coracle.io/fast-heartbeat";
 inline constexpr Duration kFastHeartbeat = seconds(2);
 inline constexpr Duration kFastHeartbeatGrace = seconds(12);

@@ -19,6 +19,7 @@
 #include "apiserver/auth/authorizer.h"
 #include "apiserver/auth/pod_references.h"
 #include "base/bytes.h"
+#include "base/unsupported_release.h"
 #include "storage/api/data_history.h"
 #include "storage/api/replication.h"
 
@@ -66,12 +67,8 @@ std::string forbidden_labels(const Request& request) {
     const auto [at, is_new] = changed.try_emplace(label.key(), label);
     if (!is_new && json::equal(at->second, label)) changed.erase(at);
   }
-  const bool is_old_agent = !api::identity_of(request.user.groups).empty() &&
-                            !request.user.in(api::kRestrictedLabelsGroup);
   std::string keys;
   for (const auto& [key, value] : changed) {
-    const bool is_set = static_cast<bool>(request.object["metadata"]["labels"][key]);
-    if (is_old_agent && is_set && api::old_agent_may_set_label(key)) continue;
     if (!api::node_may_set_label(key)) keys += join({keys.empty() ? "" : ", ", key});
   }
   return keys;
@@ -345,6 +342,21 @@ Result<> check_slice_deletion(Parts& parts, const Request& request, std::string_
                    "can only delete ResourceSlice with the same NodeName as the requesting node");
 }
 
+// Release 0.1.0 reports a version without its number. Such an agent can write neither its status
+// nor heartbeats, so its Node becomes NotReady. Its first status after an upgrade ends that.
+Result<> check_agent_release(Parts& parts, const Request& request, std::string_view node) {
+  if (request.http.path.empty()) return {};  // A server's own agent calls in process.
+  const bool is_status =
+      request.kind == &api::kNode && request.subresource == api::Subresource::kStatus;
+  const api::ObjectRef stored =
+      request.kind == &api::kLease ? parts.store.get(api::kNode, {}, node) : api::ObjectRef();
+  std::string_view version;
+  if (is_status) version = request.object["status"]["nodeInfo"]["kubeletVersion"].string();
+  if (stored) version = api::skim(stored->text(), {"status", "nodeInfo", "kubeletVersion"});
+  if (!version.ends_with("+coracle")) return {};
+  return forbidden(request, unsupported_release(join({"node \"", node, "\""})));
+}
+
 bool is_named_after_node(const api::Kind* kind) {
   return kind == &api::kNode || kind == &api::kLease || kind == &api::kCSINode;
 }
@@ -354,6 +366,7 @@ bool is_named_after_node(const api::Kind* kind) {
 Result<> admit_node_write(Parts& parts, Request& request) {
   const std::string_view node = request.user.node();
   if (node.empty()) return {};
+  TRY(check_agent_release(parts, request, node));
   const api::Kind* kind = request.kind;
   if (kind == &api::kNode) return check_node(request, node);
   if (is_named_after_node(kind)) return check_own_name(request, node);

@@ -88,9 +88,6 @@ std::string conflict_with_node(const PodRangeChange& change, const api::Object& 
                    "; keep its range in the list, or stop and delete that node first"});
   }
   if (change.gained.empty()) return {};
-  if (api::ignores_added_pod_ranges(node))
-    return join({"node ", node.name(),
-                 " runs release 0.1.0, which cannot reach an added range; upgrade it first"});
   json::Tree tree;
   if (!tree.parse(api::skim_value(node.text(), {"status", "addresses"}))) return {};
   for (const json::Node each : tree.root()) {

@@ -23,16 +23,9 @@ Result<> print_json(std::string_view document) {
 Result<std::string> ask_for_json(port_linux::Machine& machine,
                                  const Config& config,
                                  const std::vector<std::string>& words) {
-  const std::string socket = control::control_path(config.run_dir);
   std::vector<std::string> request = words;
   request.insert(request.begin(), std::string(control::kJsonPrefix));
-  Result<std::string> answer = control::ask_daemon(machine, socket, request);
-  if (answer || answer.error().code != Code::kMethodNotAllowed) return answer;
-  // An agent rejects the text form of a server's listing too, and its message gives the remedy.
-  TRY(control::ask_daemon(machine, socket, words));
-  return fail(Code::kUnavailable,
-              "the running daemon is an older release that does not support --output json: restart "
-              "it with this release, or omit the flag");
+  return control::ask_daemon(machine, control::control_path(config.run_dir), request);
 }
 
 Result<int> print_listing(const Config& config, const std::vector<std::string>& words) {

@@ -40,30 +40,6 @@ Result<> merge_kubeconfig(const std::string& path, std::string_view text, json::
   return {};
 }
 
-// Release 0.1.0 ignored these settings, and read only inline certificates. With other credentials
-// they stay refused: behind a gateway, a token without its path could reach another cluster.
-void drop_unsupported_settings(json::Node cluster, json::Node user) {
-  if (!cluster["certificate-authority-data"] || !user["client-certificate-data"]) return;
-  std::string warnings;
-  const auto warn = [&](std::string_view what, std::string_view instead) {
-    warnings += join({"warning: kubeconfig: ", what, " is not honoured; ", instead, "\n"});
-  };
-  if (!cluster["proxy-url"].string().empty()) warn("proxy-url", "connecting directly");
-  if (has_word("true yes on y", ' ', lower_case(cluster["insecure-skip-tls-verify"].string("no"))))
-    warn("insecure-skip-tls-verify", "verifying the server's certificate");
-  cluster.remove("proxy-url");
-  cluster.remove("insecure-skip-tls-verify");
-  constexpr std::string_view kScheme = "https://";
-  const std::string url(cluster["server"].string());
-  const size_t path = url.find('/', kScheme.size());
-  if (url.starts_with(kScheme) && path < url.size() - 1) {
-    warn("the path in the server URL", "using only its host and port");
-    cluster.set("server", url.substr(0, path));
-  }
-  static bool has_warned = false;  // A command may open several sessions.
-  if (!std::exchange(has_warned, true)) print_error(warnings);
-}
-
 Result<UserKubeconfig> read_merged_kubeconfig(port::Disk& disk,
                                               json::Node root,
                                               std::string_view server) {
@@ -73,7 +49,6 @@ Result<UserKubeconfig> read_merged_kubeconfig(port::Disk& disk,
   const cluster::KubeconfigEntries entries = TRY(cluster::find_current_context(root));
   if (!server.empty()) entries.cluster.set("server", server);
   const json::Node user = entries.user;
-  drop_unsupported_settings(entries.cluster, user);
   if (user["exec"].is_object()) TRY(run_credential_plugin(entries.cluster, user));
   if (user["auth-provider"]["name"].string() == "oidc") {  // kubectl renews this token.
     user.set("token", user["auth-provider"]["config"]["id-token"]);

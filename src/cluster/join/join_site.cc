@@ -32,7 +32,6 @@ namespace {
 constexpr std::string_view kAuthority = "/coracle/v1/authority";
 constexpr std::string_view kJoin = "/coracle/v1/join";
 constexpr std::string_view kRenew = "/coracle/v1/renew";
-constexpr std::string_view kMasters = "system:masters";
 constexpr uint32_t kAttemptsMax = 20;  // of a write that others are faster with
 
 // What the device says about itself.
@@ -67,7 +66,7 @@ Result<Wish> read_wish(json::Node body) {
 // The same at each try of one device to become one node. Who repeats the key of an agent gets a
 // certificate that only the agent can use; a server shows the one it joins with to nobody else.
 std::string device_of(const Wish& wish) {
-  if (wish.public_key.empty()) return {};  // a server of an older release, or one that comes back
+  if (wish.public_key.empty()) return {};  // a server that comes back
   return hex(pki::sha256(join({wish.role, " ", wish.node, " ", wish.public_key})).substr(0, 8));
 }
 
@@ -276,7 +275,7 @@ void JoinSite::Joining::finish() {
   site_.add_terms(answer);
   if (wish_.role == "agent") {
     const Result<std::string> made =
-        site_.issue(wish_.node, device_, wish_.public_key, true, request_.peer_address);
+        site_.issue(wish_.node, device_, wish_.public_key, request_.peer_address);
     if (!made) return fail_with(made.error());
     answer.set("certificate", std::string_view(*made));
     answer.set("cluster", std::to_string(site_.context_.store.membership().cluster()));
@@ -416,17 +415,15 @@ Result<> JoinSite::check_device(const http::Request& request) {
 }
 
 // A server whose store is damaged comes back without a token. It signs its request with the CA's
-// key. One of release 0.1.0 shows only the administrator's certificate, which people hold too: that
-// counts only for a present member, from the address of that member.
+// key. One that has missed the start of a rotation has only the old key, which may have leaked:
+// that counts only for a present member, from the address of that member.
 bool JoinSite::is_a_server(const http::Request& request, std::string_view name) const {
-  const Result<std::string> claims =
-      pki::verify_token(request.header(kServerProofHeader), identity_.newest_ca_key());
-  if (claims) return *claims == server_proof_claims(request.body);
-  const http::PeerIdentity& peer = request.peer;
-  if (!peer.verified || std::ranges::find(peer.organizations, kMasters) == peer.organizations.end())
-    return false;
-  const Result<api::UserRecord> user = api::find_user_record(context_.store, peer.common_name);
-  if (!user || !user->accepts(peer.serial, context_.clock.trusted())) return false;
+  const auto is_signed_with = [&](const std::string& key) {
+    const Result<std::string> claims = pki::verify_token(request.header(kServerProofHeader), key);
+    return claims && *claims == server_proof_claims(request.body);
+  };
+  if (is_signed_with(identity_.newest_ca_key())) return true;
+  if (!identity_.rotation || !is_signed_with(identity_.rotation->from.ca.key_pem)) return false;
   return std::ranges::any_of(
       context_.store.membership().members(), [&](const store::Member& member) {
         const Result<port::Endpoint> address = parse_server(member.api_address);
@@ -494,6 +491,7 @@ void JoinSite::begin_join(const http::Request& request, http::Response& response
   if (!body) return answer_status(response, body.error());
   Result<Wish> wish = read_wish(*body);
   if (!wish) return answer_status(response, wish.error());
+  // Only release 0.1.0 lacks "release". The "version" of 0.2.0 says 0.1.0, too.
   const Result<> fits = check_release(
       wish->role == "server", (*body)["release"].string((*body)["version"].string()),
       is_known_server(context_.store, context_.store.membership().members(), wish->node));
@@ -511,12 +509,11 @@ void JoinSite::begin_join(const http::Request& request, http::Response& response
 Result<std::string> JoinSite::issue(std::string_view node,
                                     std::string_view identity,
                                     std::string_view public_key,
-                                    bool restricted_labels,
                                     std::string_view source) {
   pki::CertificateOptions options;
   options.common_name = join({"system:node:", node});
-  options.organizations = {"system:nodes", join({api::kIdentityGroup, identity})};
-  if (restricted_labels) options.organizations.emplace_back(api::kRestrictedLabelsGroup);
+  options.organizations = {"system:nodes", join({api::kIdentityGroup, identity}),
+                           std::string(api::kRestrictedLabelsGroup)};
   options.dns_names = {std::string(node)};
   options.addresses =
       serving_addresses(source, {context_.store, context_.store.membership().members(),
@@ -575,8 +572,7 @@ Result<std::string> JoinSite::make_renewal(json::Node body, std::string_view sou
     return fail(Code::kForbidden, join({"the certificate is not for the key that the node joined "
                                         "with; join again with a token: ",
                                         kMakeToken}));
-  return issue(name, identity, public_key,
-               body["restrictedLabels"].boolean() || has_restricted_labels(facts), source);
+  return issue(name, identity, public_key, source);
 }
 
 void JoinSite::renew(const http::Request& request, http::Response& response) {

@@ -97,7 +97,6 @@ class JoinSite final : public http::Site {
   Result<std::string> issue(std::string_view node,
                             std::string_view identity,
                             std::string_view public_key,
-                            bool restricted_labels,
                             std::string_view source);
   Result<std::string> make_renewal(json::Node body, std::string_view source);
   void add_terms(json::Node answer) const;

@@ -5,7 +5,6 @@
 #include "base/log.h"
 #include "cluster/agent_identity.h"
 #include "cluster/member_file.h"
-#include "cluster/time/saved_time.h"
 #include "config/release.h"
 #include "json/checksum.h"
 
@@ -14,13 +13,6 @@ namespace coracle::cluster {
 namespace {
 
 constexpr int64_t kDataFormat = 2;  // 1 is that of release 0.1.0, which has no record
-
-// Release 0.1.0 leaves the record alone, but rewrites the saved time after ten minutes.
-bool was_rolled_back(port::Disk& disk, const std::string& data_dir) {
-  const Result<std::string> text = disk.read_file(join({data_dir, kTimeFile}));
-  const SavedTime saved = text ? SavedTime::parse(*text) : SavedTime{};
-  return saved.estimate && !saved.floor;
-}
 
 bool has_state(port::Disk& disk, const std::string& data_dir) {
   const Result<std::vector<std::string>> store = disk.list(data_dir + "/store");
@@ -38,10 +30,8 @@ Result<DataFormat> read_data_format(port::Disk& disk, const std::string& data_di
   const Result<json::Node> record = text ? json::parse_checked(tree, *text) : text.error();
   const int64_t format = record ? (*record)["format"].integer() : 0;
   if (format < kDataFormat) return DataFormat::kUnrecorded;
-  if (format == kDataFormat) {
-    const bool is_own = (*record)["build"].string() == build_name();
-    return is_own && !was_rolled_back(disk, data_dir) ? DataFormat::kCurrent : DataFormat::kOlder;
-  }
+  if (format == kDataFormat)
+    return (*record)["build"].string() == build_name() ? DataFormat::kCurrent : DataFormat::kOlder;
   return fail(Code::kUnsupportedMediaType,
               join({path, " has data format ", std::to_string(format), " of Coracle ",
                     (*record)["release"].string("(unknown)"), ", but Coracle ", kRelease.version,
@@ -51,7 +41,7 @@ Result<DataFormat> read_data_format(port::Disk& disk, const std::string& data_di
                     data_dir, "/backups"}));
 }
 
-// Older releases leave format.json alone after a roll-back, but write member.json without a build.
+// Release 0.2.0 leaves format.json alone after a roll-back, but writes member.json without a build.
 bool was_upgraded(port::Disk& disk, const std::string& data_dir, DataFormat format) {
   if (format == DataFormat::kOlder) return true;
   const std::optional<MemberFile> member = read_member_file(disk, data_dir);

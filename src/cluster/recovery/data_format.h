@@ -15,7 +15,7 @@ inline constexpr std::string_view kFormatFile = "/format.json";
 enum class DataFormat : uint8_t {
   kCurrent,
   kUnrecorded,  // a new directory, or a damaged record
-  kOlder,       // another release or build has recorded it, or release 0.1.0 has run on it last
+  kOlder,       // another release or build has recorded it, or the data predate the record
 };
 
 // Changes nothing. Fails if a later release has used the directory.

@@ -148,8 +148,11 @@ Result<> choose_node_name(Config& config,
   if (!hardware_id.empty())
     config.hardware_digest = hex(pki::sha256(hardware_id).substr(0, kDigestBytes));
   const std::string former = former_node_name(disk, config.data_dir);
-  if (config.node_name.empty() || was_read_as_number(config.node_name, former))
-    config.node_name = former;
+  if (config.node_name.empty()) config.node_name = former;
+  if (config.node_name != former && was_read_as_number(config.node_name, former))
+    return fail(Code::kBadRequest,
+                join({"node-name: ", config.node_name, " would rename the node \"", former,
+                      "\"; to keep its name, write `node-name: \"", former, "\"`"}));
   if (config.node_name.empty()) name_new_device(config, disk, random);
   config.node_name = TRY(find_node_name(config, disk));
   return {};

@@ -61,7 +61,6 @@ bool is_own_name(const Config& config, std::string_view host) {
          has_word(config.node_ip, ',', host);
 }
 
-// `server` is also the URL for `coracle kubeconfig`, which is all that it was in release 0.1.0.
 Result<> join_by_server_option(Config& config, port::Disk& disk) {
   const bool is_founder = disk.stat(config.data_dir + kFoundedFile).has_value();
   const Result<std::vector<port::Endpoint>> servers = parse_join_addresses(config.server);
@@ -69,13 +68,16 @@ Result<> join_by_server_option(Config& config, port::Disk& disk) {
     return fail(Code::kBadRequest, join({"server: invalid URL \"", config.server,
                                          "\": use the form https://192.0.2.1:6443"}));
   if (config.role == "server" && is_founder && disk.stat(config.data_dir + "/store")) {
-    if (is_own_name(config, servers->front().host) || config.token.empty()) return {};
+    if (is_own_name(config, servers->front().host)) return {};
     return fail(Code::kConflict,
                 join({"server: this device has created a cluster and does not join ", config.server,
-                      "; to join another cluster, empty ", config.data_dir}));
+                      "; remove the option, or to join another cluster, empty ", config.data_dir}));
   }
-  if (config.role == "server" && config.token.empty() && is_own_name(config, servers->front().host))
-    return {};
+  if (config.role == "server" && config.token.empty() && !has_server_state(disk, config.data_dir))
+    return fail(Code::kBadRequest,
+                join({"server: joining ", config.server,
+                      " needs a token; to create a cluster, remove the option, and give that URL "
+                      "to `coracle kubeconfig --server`"}));
   config.join = config.server;
   return {};
 }

@@ -89,14 +89,8 @@ void ClusterTime::listen(TimeStepListener& listener) {
   timer_->arm(clock_.now());
 }
 
-void ClusterTime::on_connected(raft::NodeId member, bool can_report) {
-  if (can_report) {
-    without_reports_.erase(member);
-    sent_.reset();
-  } else {
-    without_reports_.insert(member);
-    received_.erase(member);
-  }
+void ClusterTime::on_connected() {
+  sent_.reset();
   timer_->arm(clock_.now());
 }
 
@@ -164,11 +158,10 @@ void ClusterTime::read_members() {
   const auto is_gone = [&](raft::NodeId id) {
     return std::ranges::find(members, id, &store::Member::id) == members.end();
   };
-  std::erase_if(without_reports_, is_gone);
   std::erase_if(received_, [&](const auto& each) {
     return is_gone(each.first) || clock_.now() - each.second.at > kReportLife;
   });
-  servers_ = members.size() - without_reports_.size();
+  servers_ = members.size();
 }
 
 void ClusterTime::update() {

@@ -51,8 +51,7 @@ class ClusterTime final : port::TimeSource, port::Alarm {
   // Also hears of a step between the construction and this call.
   void listen(TimeStepListener& listener);
 
-  // `can_report` is false for a server of release 0.1.0, which then has no vote.
-  void on_connected(raft::NodeId member, bool can_report);
+  void on_connected();  // A server has connected, and needs a report.
   void on_report(raft::NodeId member, std::string_view bytes);
 
   // What is wrong with this device's clock, and the remedy. Empty: nothing.
@@ -106,7 +105,6 @@ class ClusterTime final : port::TimeSource, port::Alarm {
   TimeStepListener* listener_ = nullptr;
 
   std::map<raft::NodeId, Received> received_;
-  std::set<raft::NodeId> without_reports_;
   size_t servers_ = 0;  // that have a vote; 0: not known yet
 
   SavedTime known_;  // at updated_at_

@@ -33,8 +33,8 @@ class PeerLine final : public store::Transport {
   void send_now(raft::Message message) override {
     if (to_ != nullptr) to_->send_now(std::move(message));
   }
-  store::Dialect dialect(raft::NodeId member) const override {
-    return to_ != nullptr ? to_->dialect(member) : store::Dialect::kFirst;
+  uint8_t protocol_version(raft::NodeId member) const override {
+    return to_ != nullptr ? to_->protocol_version(member) : store::kProtocolOldest;
   }
   void send_snapshot(raft::Message message, std::unique_ptr<store::SnapshotSource> rows) override {
     if (to_ != nullptr) to_->send_snapshot(std::move(message), std::move(rows));

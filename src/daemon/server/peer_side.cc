@@ -74,7 +74,7 @@ Result<> PeerSide::open(store::Membership& membership,
   peers.self = membership.standing().self;
   peers.listen = {{layout_.bind_address.text(), api::kMemberPort}};
   peers.build = kRelease.version;
-  peers.newest = kRelease.dialect;
+  peers.newest = kRelease.protocol_version;
   peers.clocks = this;
   peers.callers = this;
   peers.memory = &machine_.budget().memory;

@@ -61,9 +61,7 @@ class PeerSide final : public cluster::ClockReportSender,
 
  private:
   void on_membership(Result<> outcome) override;
-  void on_connected(raft::NodeId member, bool can_report) override {
-    time_.on_connected(member, can_report);
-  }
+  void on_connected() override { time_.on_connected(); }
   void on_clock_report(raft::NodeId member, std::string_view report) override {
     time_.on_report(member, report);
   }

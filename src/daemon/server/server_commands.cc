@@ -60,7 +60,7 @@ Result<std::string> ServerCommands::answer(const std::vector<std::string>& words
     return cluster::clock_status_text(state_.platform.clock().trusted(), state_.time->problem());
   if (words.size() == 2 && words[0] == "secrets" && words[1] == "rotate")
     return rotate_secrets_key();
-  return fail(Code::kBadRequest, std::string(control::kUnknownToServer));
+  return fail(Code::kBadRequest, "unknown command; if Coracle was upgraded, restart the daemon");
 }
 
 Result<std::string> ServerCommands::health() {

@@ -83,11 +83,6 @@ bool is_within(std::span<const Cidr> ranges, const Ip& address) {
   return is_within(ranges, Cidr(address, address.bits()));
 }
 
-bool ignores_added_pod_ranges(const Object& node) {
-  const std::string_view version = skim(node.text(), {"status", "nodeInfo", "kubeletVersion"});
-  return version.ends_with("+coracle");
-}
-
 std::string how_to_add_pod_range(const State& state) {
   std::string kept;
   for (const Cidr& range : added_pod_ranges(state))

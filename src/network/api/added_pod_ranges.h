@@ -29,9 +29,6 @@ std::vector<Cidr> all_pod_ranges(const State& state, const Networks& configured)
 bool is_within(std::span<const Cidr> ranges, const Cidr& part);
 bool is_within(std::span<const Cidr> ranges, const Ip& address);
 
-// Whether the Node runs release 0.1.0, which has no routes or rules for added ranges.
-bool ignores_added_pod_ranges(const Object& node);
-
 // For a node that waits for its part: the command, with the ranges that it must keep.
 std::string how_to_add_pod_range(const State& state);
 // The same, as the status of its daemon.

@@ -10,7 +10,7 @@ namespace coracle::node {
 
 namespace {
 
-enum LinkForm : uint8_t { kVethForm, kConnmanForm, kFormerForm };
+enum LinkForm : uint8_t { kVethForm, kConnmanForm };
 
 // Five bits for each character, since "veth" leaves too little room for hexadecimal digits.
 std::string short_digest(std::string_view text, size_t length) {
@@ -21,16 +21,15 @@ std::string short_digest(std::string_view text, size_t length) {
   return digest;
 }
 
-std::string link_suffix(size_t form, std::string_view uid) {
-  return form == kFormerForm ? hex(pki::sha256(uid).substr(0, 4)) : short_digest(uid, 7);
+std::string link_suffix(std::string_view uid) {
+  return short_digest(uid, 7);
 }
 
 }  // namespace
 
 std::vector<std::string> pod_link_prefixes(std::string_view bridge) {
   const std::string digest = short_digest(bridge, 3);
-  return {join({"veth", digest, "-"}), join({"vb-", digest, "-"}),
-          join({"v", hex(pki::sha256(bridge).substr(0, 2)), "-"})};
+  return {join({"veth", digest, "-"}), join({"vb-", digest, "-"})};
 }
 
 bool has_any_prefix(std::string_view link, const std::vector<std::string>& prefixes) {
@@ -55,10 +54,10 @@ void PodLinkNames::adopt(std::vector<std::string> existing) {
 
 std::string PodLinkNames::name_of(std::string_view uid) const {
   for (size_t form = 0; form < prefixes_.size() && !inherited_.empty(); ++form) {
-    std::string name = prefixes_[form] + link_suffix(form, uid);
+    std::string name = prefixes_[form] + link_suffix(uid);
     if (std::ranges::find(inherited_, name) != inherited_.end()) return name;
   }
-  return prefixes_[form_] + link_suffix(form_, uid);
+  return prefixes_[form_] + link_suffix(uid);
 }
 
 std::string PodLinkNames::release(std::string_view uid) {

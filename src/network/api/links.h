@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Names of the host ends of Pod links. They begin with "veth", which network managers usually
 // ignore, or with "vb-", which ConnMan ignores. A digest of the bridge's name follows, to tell them
-// from the links of other software and other agents. Up to commit eb61e35f they began with "v".
+// from the links of other software and other agents.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@
 
 namespace coracle::node {
 
-std::vector<std::string> pod_link_prefixes(std::string_view bridge);  // of all three forms
+std::vector<std::string> pod_link_prefixes(std::string_view bridge);  // of both forms
 bool has_any_prefix(std::string_view link, const std::vector<std::string>& prefixes);
 Result<std::vector<std::string>> list_pod_links(port::Links& links, std::string_view bridge);
 
@@ -28,7 +28,7 @@ class PodLinkNames {
  private:
   const std::vector<std::string> prefixes_;
   const size_t form_;                   // of new links; an index of prefixes_
-  std::vector<std::string> inherited_;  // existing links of the other forms
+  std::vector<std::string> inherited_;  // existing links of the other form
 };
 
 }  // namespace coracle::node

@@ -19,8 +19,7 @@ namespace coracle::controllers {
 
 namespace {
 
-constexpr const char* kOldRelease = "old-release";  // marks the key of such a Node
-constexpr size_t kNodesAtOnce = 32;                 // the rest follows in the next plan
+constexpr size_t kNodesAtOnce = 32;  // the rest follows in the next plan
 
 // The parts of one network that are free, in order.
 class Parts {
@@ -68,17 +67,6 @@ std::optional<Cidr> next_part(std::vector<Parts>& networks, bool is_ip6) {
   return std::nullopt;
 }
 
-// It has joined or gone back to its release after a range was added.
-api::Plan report_old_release(const Now& now, const std::string& name) {
-  api::Plan plan;
-  const api::ObjectRef node = now.state.get(api::kNode, {}, name);
-  if (node && api::ignores_added_pod_ranges(*node))
-    plan.notes.push_back(
-        {node, true, "PodRangesIgnored",
-         "Release 0.1.0 cannot use or reach the added Pod ranges; upgrade this node"});
-  return plan;
-}
-
 std::string patch_of(const Networks& part) {
   json::Tree tree;
   const json::Node patch = tree.make_object();
@@ -87,8 +75,7 @@ std::string patch_of(const Networks& part) {
 }
 
 // A Node that has a part of one family only keeps it so: podCIDRs do not change.
-Result<api::Plan> plan_parts(const Now& now, const api::Key& key) {
-  if (key.ns == kOldRelease) return report_old_release(now, key.name);
+Result<api::Plan> plan_parts(const Now& now, const api::Key&) {
   api::Plan plan;
   const std::optional<Networks> whole = parse_networks(now.pod_cidr);
   if (!whole) return plan;
@@ -122,9 +109,7 @@ Result<api::Plan> plan_parts(const Now& now, const api::Key& key) {
 }
 
 // Only a Node without its part, or one that gives its part back, needs an allocation.
-void wake_all_nodes(const News& change, const api::State& state, Keys& keys) {
-  if (api::ignores_added_pod_ranges(*change.after) && !api::added_pod_ranges(state).empty())
-    keys.insert({&api::kNode, kOldRelease, std::string(change.after->name())});
+void wake_all_nodes(const News& change, const api::State&, Keys& keys) {
   const bool has_part = contains(change.after->text(), "\"podCIDR\":\"");
   if (!has_part || change.type == api::ChangeType::kDeleted) keys.insert({&api::kNode, {}, {}});
 }

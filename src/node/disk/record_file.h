@@ -25,7 +25,7 @@ Result<> write_record_file(port::Disk& disk,
 void sync_record_later(port::JobQueue& job_queue, port::Disk& disk, std::string directory);
 
 // A deferred record lies in the Pod's run directory, and replaces only the record on the data disk
-// that has this checksum: release 0.1.0 may have written another since.
+// that has this checksum: the daemon may have died after it wrote a newer one there.
 uint32_t record_checksum(std::string_view text);
 Result<> defer_record(port::Disk& disk,
                       const std::string& run_directory,

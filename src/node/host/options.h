@@ -58,7 +58,7 @@ struct AgentOptions {
   std::string runtime_version;                  // of crun: "1.8.1"
   std::shared_ptr<port::Runtime> runtime;       // Jobs share it. Null: it has every feature
   Runtime* cri = nullptr;                       // outlives the agent; null: Pods run in crun
-  std::string kubelet_version = "v1.36.2+coracle";
+  std::string kubelet_version = "v1.36.2";
   int64_t reserved_memory_bytes = 0;  // allocatable = capacity - reserved
   int64_t reserved_cpu_millis = 0;
   std::vector<std::string> allowed_unsafe_sysctls;  // names, and patterns such as "net.*"

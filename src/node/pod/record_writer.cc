@@ -29,15 +29,6 @@ ContainerState loop_state(const ContainerState& state) {
   return reduced;
 }
 
-// Release 0.1.0 looks for a container's bundle under its ID when it runs a command there.
-void link_kept_layers(const NodeFiles& files, const PodRecord& record) {
-  const auto tree = files.disk.tree(files.pod_directory(record.uid) + "/containers");
-  for (const ContainerState& state : record.containers) {
-    if (tree && state.alive() && state.directory() != state.id())
-      static_cast<void>((*tree)->make_symlink(state.layer, state.id()));
-  }
-}
-
 bool write_to_disk(const NodeFiles& files,
                    const PodRecord& record,
                    const std::string& text,
@@ -51,7 +42,6 @@ bool write_to_disk(const NodeFiles& files,
   }
   if (!flush_log_buffers(files, record)) return true;
   remove_deferred_record(files.disk, files.pod_run_directory(record.uid));
-  link_kept_layers(files, record);
   if (record.phase != Phase::kEnded) return true;
   static_cast<void>(files.disk.remove_tree(log_buffers_directory(files, record.uid)));
   link_logs(files, record);

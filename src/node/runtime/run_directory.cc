@@ -36,7 +36,6 @@ Result<> prepare_sandbox_directory(port::Disk& disk, const PodDirectories& pod) 
   TRY(disk.make_directories(pod.run + "/sandbox", 0700));
   for (const char* name : {"sandbox", "shutdown.json"})
     TRY(ensure_symlink(*data, name, join({kRunLink, "/", name})));
-  // Not a subdirectory: after a reboot, release 0.1.0 creates only the run directory itself.
   return ensure_symlink(*data, "etc", kRunLink);
 }
 
@@ -58,9 +57,6 @@ Result<std::string> prepare_bundle_directory(port::Disk& disk,
                                              const std::string& id) {
   std::string bundle = TRY(prepare_container_directories(disk, pod, id));
   TRY(disk.make_directories(bundle + "/rootfs", 0755));
-  const std::unique_ptr<port::Tree> data = TRY(disk.tree(pod.data));
-  TRY(data->make_symlink(join({"../../", kRunLink, "/bundles/", id, "/config.json"}),
-                         join({"containers/", id, "/config.json"})));
   return bundle;
 }
 

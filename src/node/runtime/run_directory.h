@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Keeps the files of a Pod that a reboot makes useless in its run directory, which is in memory.
-// Symlinks in its data directory lead there, so all readers use the same paths for these files as
-// for those of release 0.1.0, and that release finds them after a roll-back.
+// Symlinks in its data directory lead there. Release 0.2.0 has the same layout.
 #pragma once
 
 #include <string>

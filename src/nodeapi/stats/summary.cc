@@ -162,7 +162,6 @@ void SummaryWriter::write_node() {
   out_.member("nodeName", std::string_view(around_.options.node_name));
   write_system_containers(process);
   write_usage({}, sample_.stats, process.booted, around_.machine.memory_bytes);
-  out_.member("windowSeconds", meter_.window().seconds());  // for servers of release 0.1.0
   std::string uplink = "eth0";
   if (const auto addresses = around_.ports.links.addresses(); addresses && !addresses->empty())
     uplink = addresses->front().link;

@@ -11,7 +11,6 @@ namespace coracle::nodeapi {
 namespace {
 
 constexpr Duration kStableTunnelAge = seconds(30);
-constexpr int kNotImplemented = 501;  // a server of release 0.1.0
 
 // Only learns the acceptor of whoever listens on it.
 struct InProcessNetwork final : port::Network {
@@ -111,8 +110,7 @@ void AgentTunnel::on_alarm(port::Timer&) {
   opened_at_ = context_.clock.now();
 }
 
-void AgentTunnel::on_tunnel_closed(int status) {
-  if (status == kNotImplemented) return;
+void AgentTunnel::on_tunnel_closed() {
   const Mono now = context_.clock.now();
   if (now - opened_at_ > kStableTunnelAge) backoff_.reset();
   timer_->arm(now + backoff_.next());

@@ -38,7 +38,7 @@ class AgentTunnel final : streams::TunnelDialer, TunnelClient::Listener, port::A
   Result<std::unique_ptr<port::Stream>> dial(const streams::TunnelTarget& target,
                                              port::StreamEvents& events) override;
   port::Acceptor* acceptor_for(const streams::TunnelTarget& target) override;
-  void on_tunnel_closed(int status) override;
+  void on_tunnel_closed() override;
   void on_alarm(port::Timer& timer) override;
 
   const Context context_;

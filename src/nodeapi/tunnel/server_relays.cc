@@ -31,7 +31,7 @@ class ServerRelays::Connection final : http::ChannelEvents, TunnelClient::Listen
     is_closed = true;
     client.multiplexer().close(join({"cannot ask another server: ", why}));
   }
-  void on_tunnel_closed(int) override { is_closed = true; }
+  void on_tunnel_closed() override { is_closed = true; }
 };
 
 ServerRelays::ServerRelays(port::Clock& clock,

@@ -38,7 +38,7 @@ size_t TunnelClient::backlog() const {
 void TunnelClient::end(std::string_view why) {
   multiplexer_.close(why);
   if (channel_ != nullptr) std::exchange(channel_, nullptr)->forget(*this);
-  listener_.on_tunnel_closed(status_);
+  listener_.on_tunnel_closed();
 }
 
 }  // namespace coracle::nodeapi

@@ -15,7 +15,7 @@ class TunnelClient final : http::DuplexEvents, streams::TunnelTransport {
    public:
     // Once. `status` is 0 if the server did not answer. The client must not be destroyed from
     // inside.
-    virtual void on_tunnel_closed(int status) = 0;
+    virtual void on_tunnel_closed() = 0;
 
    protected:
     ~Listener() = default;

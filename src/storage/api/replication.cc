@@ -199,9 +199,7 @@ int64_t replicated_bytes(std::string_view quantity) {
 std::string replication_obstacle(const Object& node) {
   const std::string_view state = skim(node.text(), {"metadata", "annotations", kReplication});
   if (state == kReplicationAvailable) return {};
-  return std::string(state.empty()
-                         ? "it is still joining, or its release does not support replication"
-                         : state.substr(0, 200));
+  return std::string(state.empty() ? "it is still joining" : state.substr(0, 200));
 }
 
 ReplicationSummary summarize(const ReplicationRecord& record, std::array<bool, 2> is_ready) {

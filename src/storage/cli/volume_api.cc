@@ -53,8 +53,7 @@ Result<> VolumeApi::get_status(std::string_view node, std::string_view volume, D
   if (got || session_.status() != 404) return std::move(got).with(join({"node ", node}));
   if (!session_.get(join({"/api/v1/nodes/", node})) && session_.status() == 404)
     return fail(Code::kNotFound, join({"node ", node, " was deleted"}));
-  return fail(Code::kConflict,
-              join({"node ", node, ": its release has no volume commands; upgrade it"}));
+  return std::move(got).with(join({"node ", node}));
 }
 
 // A Node's images are much of its text.

@@ -64,8 +64,7 @@ api::Call create_volume(const Parsed& claim, json::Node made_by, json::Node node
   json::Tree tree;
   const json::Node volume = new_volume(tree, claim, made_by, api::kLocalPath, api::kLocalPath);
   const json::Node metadata = volume["metadata"];
-  if (node["metadata"]["annotations"][api::kReportsDirectories])
-    metadata["annotations"].set(api::kDirectoryCreated, "false");
+  metadata["annotations"].set(api::kDirectoryCreated, "false");
   if (const json::Node quota = made_by["parameters"]["quota"])
     metadata["annotations"].set(api::kQuota, quota);
   place_local_volume(volume["spec"], metadata["name"].string(), node);

@@ -4,8 +4,7 @@
 // line in hexadecimal, the newest first), which is all that a backup needs beside it.
 //
 // A new key comes to every member through the log, before the first entry that needs it, sealed by
-// what only servers know. Until the first one came - some member may be of a release that knows
-// none - everything is stored as it is.
+// what only servers know. Until the first one has come, everything is stored as it is.
 #pragma once
 
 #include <memory>

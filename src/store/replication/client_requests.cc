@@ -80,10 +80,6 @@ void ClientRequests::propose_batch() {
   lazy_timer_->disarm();
   const raft::Machine& machine = raft_.machine();
   proposer_.need_quorum(!raft_.sole_voter() && !bites(Tooth::kOldLeaderRefuses));
-  proposer_.may_pack(raft_.all_speak(Dialect::kPacked));
-  proposer_.may_forward_claims(now == Stance::kFollowing && parts_.options.transport != nullptr &&
-                               parts_.options.transport->dialect(machine.leader()) >=
-                                   Dialect::kClaims);
   std::vector<raft::Payload> batch = proposer_.form(now, machine.log().last_index() + 1,
                                                     machine.term(), machine.proposable_bytes());
   if (batch.empty()) return;

@@ -36,7 +36,6 @@ bool LeaderNotices::tell_leader(const Word& word) {
   Transport* transport = parts_.options.transport;
   const raft::NodeId leader = raft_.machine().leader();
   if (raft_.stance() != Stance::kFollowing || transport == nullptr) return false;
-  if (transport->dialect(leader) < Dialect::kWords) return false;
   raft::Message message{
       .type = raft::MessageType::kPropose, .to = leader, .from = parts_.identity.member};
   message.entries.emplace_back().data = raft::Payload(word.encode());
@@ -59,7 +58,6 @@ void LeaderNotices::hear(raft::NodeId from, const Word& word) {
   status_.schedule_turn();
 }
 
-// A leader of an earlier release drops this like any proposal that it cannot decode.
 void LeaderNotices::report_full_disk() {
   if (storage_.flusher().full()) static_cast<void>(tell_leader({Word::About::kDiskFull, {}}));
 }

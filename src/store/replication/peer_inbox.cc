@@ -59,7 +59,7 @@ void PeerInbox::on_message(raft::NodeId from, raft::Message message) {
   if (raft_.leads()) followers_.on_contact(from);
   const raft::Machine& machine = raft_.machine();
   if (from_leader(message.type) && from == machine.leader() && message.term == machine.term())
-    ticker_.defer_ticks(from);
+    ticker_.defer_ticks();
   raft_.give({.kind = raft::Input::Kind::kMessage, .message = std::move(message)});
 }
 

@@ -277,14 +277,14 @@ Result<Proposer::Admitted> Proposer::admit(Proposal& proposal, Stance stance, ra
   TRY(check_room({proposal.operation, proposal.expected, key, proposal.text},
                  proposal.name.size() + proposal.text.size()));
   std::string stored = parts_.state.vault().seal(key, proposal.text);
-  if (stored.empty() && may_pack_) stored = pack(proposal.text);
+  if (stored.empty()) stored = pack(proposal.text);
   const Mutation mutation{proposal.operation, proposal.expected, key,
                           stored.empty() ? std::string_view(proposal.text) : stored, next_};
   Admitted admitted;
   if (stance == Stance::kLeading) TRY(order(mutation, proposal, index));
   std::string encoded = mutation.encode();
   const bool conditional = !proposal.claims.empty() || proposal.contended || proposal.background;
-  if (stance == Stance::kFollowing && conditional && may_forward_claims_)
+  if (stance == Stance::kFollowing && conditional)
     encoded =
         Forwarded{std::move(proposal.claims), proposal.contended, encoded, proposal.background}
             .encode();

@@ -70,8 +70,6 @@ class Proposer {
   // Others might lead without our knowing: what the state says against a proposal must be proved by
   // the log, too.
   void need_quorum(bool needed) { quorum_needed_ = needed; }
-  void may_pack(bool may) { may_pack_ = may; }  // texts: all members can read them
-  void may_forward_claims(bool may) { may_forward_claims_ = may; }  // the leader can read them
   void release_deferred(raft::Index applied);
   void expire(Mono now, Stance stance);
   void end(const Error& queued, const Error& sent);  // nothing is taken any more
@@ -121,8 +119,6 @@ class Proposer {
   Parts parts_;
   Origin next_;
   bool quorum_needed_ = false;
-  bool may_pack_ = false;
-  bool may_forward_claims_ = false;
   ClaimLedger ledger_;
   KeyTurns turns_;
   uint64_t formed_from_ = 0;  // sequence of the first one formed last

@@ -73,13 +73,13 @@ Stance RaftNode::stance() const {
   return last_applied_.term == machine.term() ? Stance::kLeading : Stance::kWaiting;
 }
 
-// Also those that are not connected now: what is in the log must be understood by all.
-bool RaftNode::all_speak(Dialect dialect) const {
+// A member that is not connected counts too, because it reads the log when it returns.
+bool RaftNode::all_members_support(uint8_t protocol_version) const {
   const auto& members = roster_.members();
   return std::ranges::all_of(members, [&](const Member& member) {
     return member.id == parts_.identity.member ||
            (parts_.options.transport != nullptr &&
-            parts_.options.transport->dialect(member.id) >= dialect);
+            parts_.options.transport->protocol_version(member.id) >= protocol_version);
   });
 }
 

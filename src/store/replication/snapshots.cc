@@ -85,10 +85,8 @@ void Snapshots::send_snapshot(raft::Message message) {
     return raft_.give({.kind = raft::Input::Kind::kSnapshotDone, .node = to, .failed = true});
   }
   LOG(kInfo, "store: sending a snapshot", kv("to", to), kv("index", message.snapshot.index));
-  std::unique_ptr<SnapshotSource> source = std::move(*stream);
-  if (parts_.options.transport->dialect(to) >= Dialect::kSnapshotKeys)
-    source = prepend_keys(parts_.vault.export_keys(), std::move(source));
-  parts_.options.transport->send_snapshot(std::move(message), std::move(source));
+  parts_.options.transport->send_snapshot(
+      std::move(message), prepend_keys(parts_.vault.export_keys(), std::move(*stream)));
 }
 
 void Snapshots::on_snapshot_sent(raft::NodeId to, bool failed) {

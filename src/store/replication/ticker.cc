@@ -24,7 +24,7 @@ void Ticker::arm_tick() {
 
 // The leader's next heartbeat would void the ticks before it, so a follower wakes for them only if
 // it is late. They keep their phase: followers that tick together would split the vote more often.
-void Ticker::defer_ticks(raft::NodeId leader) {
+void Ticker::defer_ticks() {
   const Timing& timing = parts_.options.timing;
   const Mono now = parts_.clock.now();
   if (now >= tick_due_) {
@@ -32,8 +32,7 @@ void Ticker::defer_ticks(raft::NodeId leader) {
     listener_.on_time_passed(now);
   }
   deferred_ticks_ = timing.heartbeat_ticks;
-  const bool may_skip_heartbeat = parts_.options.transport->dialect(leader) == Dialect::kClocks;
-  tick_timer_->arm(tick_due_ + timing.heartbeat() * (may_skip_heartbeat ? 2 : 1));
+  tick_timer_->arm(tick_due_ + timing.heartbeat());
 }
 
 // A busy loop delays ticks, while the followers' clocks run on. After a late tick the heartbeat is

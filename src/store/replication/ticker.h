@@ -24,7 +24,7 @@ class Ticker final : port::Alarm, SliceListener {
   Ticker(const Replica& replica, Listener& listener);
 
   void arm_tick();
-  void defer_ticks(raft::NodeId leader);
+  void defer_ticks();
 
   void on_leader_contact() { silent_ticks_ = 0; }
   void on_leader_changed() {

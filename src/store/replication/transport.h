@@ -22,18 +22,11 @@ namespace coracle::store {
 
 inline constexpr size_t kSnapshotChunkBytesMax = 64 * 1024;
 
-// What members say to each other, by number. A member is told only what it understands; what goes
-// into the log must be understood by all of them.
-enum class Dialect : uint8_t {
-  kFirst = 1,
-  kWords = 2,         // entry.h
-  kSealed = 3,        // Secrets: vault.h
-  kPacked = 4,        // the text of objects: pack.h
-  kClaims = 5,        // forwarded proposals carry claims: entry.h
-  kClocks = 6,        // clock reports: peer/frame.h. Only its idle leaders skip heartbeats.
-  kSnapshotKeys = 7,  // snapshot_keys.h
-  kNewest = kSnapshotKeys
-};
+// The versions of the protocol between members, which includes the entries of the log. A feature
+// that an earlier version would not understand raises the newest one, and is used only while
+// RaftNode::all_members_support() that version. No other code compares versions.
+inline constexpr uint8_t kProtocolOldest = 7;  // that of release 0.2.0
+inline constexpr uint8_t kProtocolNewest = 7;
 
 // Where a member can be reached. Ids are never used twice in the life of a cluster.
 struct PeerAddress {
@@ -86,8 +79,8 @@ class Transport {
   virtual void send(raft::Message message) = 0;
   // Also hands it to the kernel before the turn ends, if the connection takes it.
   virtual void send_now(raft::Message message) { send(std::move(message)); }
-  // The newest that both sides understand, as far as is known.
-  virtual Dialect dialect(raft::NodeId) const { return Dialect::kNewest; }
+  // The newest version that both sides support; the oldest while the member is not connected.
+  virtual uint8_t protocol_version(raft::NodeId) const { return kProtocolNewest; }
   // `message` is the kSnapshot message, delivered behind the last chunk.
   virtual void send_snapshot(raft::Message message, std::unique_ptr<SnapshotSource> rows) = 0;
   // All chunks are written. This may deliver the end of the snapshot before it returns.

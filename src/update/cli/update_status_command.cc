@@ -44,10 +44,7 @@ Result<int> run_update(const Arguments& arguments) {
   const json::Node report = tree.detached_object();
   const json::Node plans = report.array("items");
   for (PagedList list(*session, {"/apis/coracle.io/v1/updateplans"});;) {
-    const Result<bool> has_page = list.next();
-    if (session->status() == 404)
-      return fail(Code::kUnavailable, "this server's release has no update plans");
-    if (!TRY(Result<bool>(has_page))) break;
+    if (!TRY(list.next())) break;
     for (const json::Node plan : list.items()) {
       const json::Node name = plan["metadata"]["name"];
       if (wanted.empty() || name.string() == wanted)

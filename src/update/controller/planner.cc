@@ -205,9 +205,8 @@ void FleetPlanner::describe(size_t n) {
   if (order.step == UpdateStep::kHold) return set(Rank::kQueued, "Held", {});
   if (state == UpdateState::kNone)
     return set(Rank::kProblem, "Pending",
-               node.report.state == UpdateState::kNone
-                   ? "no answer yet; an older release never answers"
-                   : "it is ending its previous attempt");
+               node.report.state == UpdateState::kNone ? "no answer yet"
+                                                       : "it is ending its previous attempt");
   if (!node.report.problem.empty()) return set(Rank::kProblem, name, node.report.problem);
   if (state != UpdateState::kDownloading) return set(Rank::kQueued, name, {});
   set(Rank::kDownloading, name, join({std::to_string(node.report.received_mib), " MiB"}));

@@ -24,7 +24,7 @@ pod_token() { ks 7 -n "$NS" exec "on-$1" -- cat /var/run/secrets/kubernetes.io/s
 key=$(openssl ecparam -name prime256v1 -genkey -noout | openssl ec -pubout 2> /dev/null | sed 's/$/\\n/' | tr -d '\n')
 ask_to_join() {  # ask_to_join ROLE NAME CURL_OPTIONS...
   curl -ks --max-time 20 "${@:3}" "https://$(url_host 7):6443/coracle/v1/join" \
-    -d "{\"version\": \"$("$CORACLE" version | cut -d' ' -f2)\", \"role\": \"$1\", \"nodeName\": \"$2\", \"publicKey\": \"$key\"}"
+    -d "{\"release\": \"$("$CORACLE" version | cut -d' ' -f2)\", \"role\": \"$1\", \"nodeName\": \"$2\", \"publicKey\": \"$key\"}"
 }
 for n in 7 9 10; do
   host $n "$CORACLE" image load "$WORK/demo.tar" --data-dir "$WORK/h$n/data" --run-dir /run/coracle > /dev/null

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A cluster of the release before is upgraded under load, the servers one by one and the agent last. Members say to each
-# other only what both understand: signs of life are new, so Leases are written until every server knows them.
+# A cluster is upgraded under load to the next release, which has a newer protocol: the servers one by one, and the agent last.
 SERVERS="6 7 8"
-previous=$WORK/previous
-make_release "$previous" 0.1.9 1
-contains "version" "$("$previous" version)" "coracle 0.1.9 "
+previous=$CORACLE
+make_release "$WORK/next" 0.3.0 8
+make_release "$WORK/first" 0.1.9 6
+make_release "$WORK/later" 0.5.0 9
+CORACLE=$WORK/next
+contains "version" "$("$CORACLE" version)" "coracle 0.3.0 "
 # shellcheck disable=SC2086
 own_hosts $SERVERS 9
 CORACLE=$previous start_server 6
@@ -17,9 +19,6 @@ eventually 20 nodes_ready 6 4
 ks 6 create namespace "$NS" > /dev/null
 
 lease() { ks 6 -n kube-node-lease get lease "h$1" -o 'jsonpath={.metadata.resourceVersion}'; }
-written() { prints_other_than "$2" lease "$1"; }
-follower=$(one_other_than "$(leader)")
-eventually 15 written "$follower" "$(lease "$follower")"
 "$KUBECTL" --server "https://$(url_host 7):6443" get nodes --watch --no-headers > "$WORK/$CASE.nodes" 2> /dev/null &
 
 start_writers
@@ -44,9 +43,9 @@ join() {  # join PROGRAM: a further server, as a stranger on the agent's host
   host 9 timeout 10 "$1" server --join "$(address 6)" --token "$(token_on 6 create --role server)" --node-name stranger \
     --data-dir "$WORK/h9/stranger" --run-dir /run/stranger --pid-file /run/stranger.pid --shim "$BUILD_DIR/coracle-shim"
 }
-refuses 'a server of Coracle 0.1.9 cannot join a cluster of Coracle 0.2.0; upgrade the device first' join "$previous"
-make_release "$WORK/later" 0.4.0 9
-refuses 'a server of Coracle 0.4.0 cannot join a cluster of Coracle 0.2.0; upgrade the servers first' join "$WORK/later"
+refuses 'a server of Coracle 0.2.0 cannot join a cluster of Coracle 0.3.0; upgrade the device first' join "$previous"
+refuses 'a server of Coracle 0.5.0 cannot join a cluster of Coracle 0.3.0; upgrade the servers first' join "$WORK/later"
+refuses 'upgrade the cluster to 0.2.0 first, or stop all devices and upgrade them together' join "$WORK/first"
 equal "members" "$(on 6 member list | grep -c voter)" 3
 
 # A member that fell back to the release before returns from the others.
@@ -54,4 +53,4 @@ stop_daemon 8
 rm -r "$WORK/h8/data/store"
 CORACLE=$previous start_server 8 --join "$(address 6)" --token "$(token_on 6 create --role server)"
 eventually 30 is_ready 8
-rm "$previous" "$WORK/later"
+rm "$WORK"/{first,next,later}

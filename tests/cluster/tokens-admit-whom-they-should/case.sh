@@ -54,7 +54,7 @@ new_key() { openssl ecparam -name prime256v1 -genkey -noout | openssl ec -pubout
 key=$(new_key)
 ask() {  # ask ROLE KEY: as the stranger does, but nothing is kept of the answer
   curl -ks --max-time 120 -H "Authorization: Bearer $once" "https://$(url_host 1):6443/coracle/v1/join" -d @- << END
-{"version": "$("$CORACLE" version | cut -d' ' -f2)", "role": "$1", "nodeName": "stranger", "peerAddress": "127.0.0.1:6444", "publicKey": "$2"}
+{"release": "$("$CORACLE" version | cut -d' ' -f2)", "role": "$1", "nodeName": "stranger", "peerAddress": "127.0.0.1:6444", "publicKey": "$2"}
 END
 }
 contains "refusal" "$(ask server "$key")" 'no address that other servers can reach'

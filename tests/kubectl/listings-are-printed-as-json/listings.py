@@ -3,10 +3,8 @@
 import datetime
 import json
 import os
-import socket
 import subprocess
 import sys
-import threading
 
 CORACLE, WORK, NAMESPACE = sys.argv[1:]
 AWKWARD = 'a "b" \\ <c>&\u00e9\u4e16'
@@ -113,21 +111,5 @@ def backup():
     has(document("backup", "verify", not_utf8, "--data-dir", f"{WORK}/nowhere"), file=f"{WORK}/\ufffd.backup", decrypted=False)
 
 
-def older_daemon():
-    """A server of the first release answers the text listings and rejects every other request with these words."""
-    def serve():
-        while True:
-            with listener.accept()[0] as connection:
-                known = json.loads(connection.makefile().readline())["words"][0] in ("member", "standing", "image")
-                connection.sendall(json.dumps({"ok": known, "text": "a table\n" if known else "unknown command"}).encode() + b"\n")
-
-    os.makedirs(f"{WORK}/older", exist_ok=True)
-    listener = socket.create_server(f"{WORK}/older/coracle.sock", family=socket.AF_UNIX)
-    threading.Thread(target=serve, daemon=True).start()
-    for words in (["member", "list"], ["status"], ["image", "ls"], ["credential", "list"], ["certificate", "status"]):
-        done = subprocess.run([CORACLE, *words, "--run-dir", f"{WORK}/older", "-o", "json"], capture_output=True, text=True)
-        assert (done.returncode, done.stdout) == (1, "") and "older release" in done.stderr, done
-
-
-for part in (version, members_and_status, tokens, credentials, images, check, backup, older_daemon):
+for part in (version, members_and_status, tokens, credentials, images, check, backup):
     part()

@@ -34,9 +34,7 @@ equal "an archive inside another repository" "$(configure archive)" "7.8.9 $seco
 
 mkdir -p copy/build
 cp CMakeLists.txt release.cmake .git-archive-commit copy
-# shellcheck disable=SC2016
-printf '//version printed by `coracle version`\nCORACLE_VERSION:STRING=0.1.0\n' > copy/build/CMakeCache.txt
-equal "a copy with an old cache" "$(configure copy)" "7.8.9 unknown 1970-01-01T00:00:00Z"
+equal "a copy" "$(configure copy)" "7.8.9 unknown 1970-01-01T00:00:00Z"
 equal options "$(configure copy -DCORACLE_VERSION=0.1.0 -DCORACLE_COMMIT=abc123 -DCORACLE_COMMIT_DATE=$date)" "0.1.0 abc123 $date"
 equal "cached options" "$(configure copy)" "0.1.0 abc123 $date"
 refuses "at most 14 characters" configure copy -DCORACLE_VERSION=1.2.3-candidate4

@@ -37,7 +37,7 @@ void ClockReports::on_alarm(port::Timer&) {
       if (!is_open)
         from->connected_.erase(to);
       else if (from->connected_.insert(to).second)
-        from->time_.on_connected(to->member_, true);
+        from->time_.on_connected();
     }
   }
 }

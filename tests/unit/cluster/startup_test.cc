@@ -131,12 +131,14 @@ TEST_F(StartupTest, AServerWithoutTheFileKeepsTheNameInItsCertificate) {
     EXPECT_EQ(name_on(host, "a"), "buildroot");
 }
 
-TEST_F(StartupTest, ANameThatWasReadAsANumberStays) {
+TEST_F(StartupTest, ANameThatWasReadAsANumberIsRefused) {
   config.node_name = "0042";
   EXPECT_EQ(name_on("gw", ""), "0042");
   become_server();
   save_name("34");
-  EXPECT_EQ(name_on("gw", ""), "34");
+  const Result<> named = choose_node_name(config, "", disk, random);
+  ASSERT_FALSE(named);
+  EXPECT_TRUE(named.error().message.ends_with("write `node-name: \"34\"`"));
 }
 
 TEST_F(StartupTest, TheRoleComesFromTheOptionOrTheData) {
@@ -178,15 +180,17 @@ TEST_F(StartupTest, AKeyOfTheSupervisorGivesNoWarning) {
 TEST_F(StartupTest, TheKeyServerJoinsUnlessItNamesThisServer) {
   start("server: https://gw1:6443\ntoken: x\ntls-san: [gw1]");
   EXPECT_EQ(config.join, "https://gw1:6443");
-  start("server: https://gw1:6443");
-  EXPECT_EQ(config.join, "https://gw1:6443");
-  start("server: https://gw1:6443\ntls-san: [gw1]");
-  EXPECT_EQ(config.join, "");
+  EXPECT_TRUE(start("server: https://gw1:6443\ntls-san: [gw1]")
+                  .starts_with("server: joining https://gw1:6443 needs a token"));
   EXPECT_TRUE(start("server: http://gw1").starts_with("server: invalid URL"));
   become_server();
   EXPECT_EQ(start("server: https://gw1:6443\ntoken: x"), "server");
   EXPECT_EQ(config.join, "");
   EXPECT_EQ(config.skipped.size(), 1u);
+  start("server: https://gw1:6443");
+  EXPECT_EQ(config.skipped.size(), 1u);
+  start("server: https://gw1:6443\ntoken: x\ntls-san: [gw1]");
+  EXPECT_TRUE(config.join.empty() && config.skipped.empty());
 }
 
 TEST_F(StartupTest, ATokenFileIsReadAsEditorsSaveIt) {

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
+#include "network/api/links.h"
 #include "port/sim/world.h"
 #include "tests/unit/network/fake_client.h"
 #include "tests/unit/node/fakes.h"
@@ -95,7 +96,8 @@ TEST_F(NodeAddressTest, AModemIsKnownByItsNameTypeOrDriver) {
 }
 
 TEST_F(NodeAddressTest, AnAddressOnTheLinkOfAPodIsNeverChosen) {
-  EXPECT_EQ(boot({held("v9eb7-ca978112", "169.254.7.7/16", true)}), "127.0.0.1");
+  const std::string link = node::PodLinkNames("coracle0", false).name_of("a");
+  EXPECT_EQ(boot({held(link.c_str(), "169.254.7.7/16", true)}), "127.0.0.1");
 }
 
 TEST_F(NodeAddressTest, FollowsALeaseThatComesLateChangesAndEnds) {

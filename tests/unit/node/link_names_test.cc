@@ -13,15 +13,15 @@ TEST(PodLinkNames, AnExistingLinkKeepsItsNameUntilItIsRemoved) {
   FakeLinks links;
   const std::string of_b = PodLinkNames("coracle0", true).name_of("b");
   EXPECT_TRUE(of_b.starts_with("vb-"));
-  links.links = {{"v9eb7-ca978112", ""}, {of_b, ""}, {"veth9eb7abc", ""}};
-  EXPECT_EQ(list_pod_links(links, "coracle0")->size(), 2u);
+  links.links = {{of_b, ""}, {"veth9eb7abc", ""}};
+  EXPECT_EQ(list_pod_links(links, "coracle0")->size(), 1u);
   EXPECT_TRUE(list_pod_links(links, "other0")->empty());
   PodLinkNames names("coracle0", false);
   names.adopt(*list_pod_links(links, "coracle0"));
   EXPECT_EQ(names.name_of("b"), of_b);
-  EXPECT_EQ(names.release("a"), "v9eb7-ca978112");
-  EXPECT_TRUE(names.name_of("a").starts_with("veth"));
-  EXPECT_EQ(names.name_of("a").size(), 15u);
+  EXPECT_EQ(names.release("b"), of_b);
+  EXPECT_TRUE(names.name_of("b").starts_with("veth"));
+  EXPECT_EQ(names.name_of("b").size(), 15u);
 }
 
 TEST(PodLinkNames, ConnmanCountsUnlessItIsUnusedOrIgnoresVeth) {

@@ -111,6 +111,13 @@ TEST_F(Strangers, AnotherVersionOfTheProtocolIsRefusedWithTheReason) {
   EXPECT_NE(stranger.refusal.find("versions 100 to 102"), std::string::npos) << stranger.refusal;
 }
 
+TEST_F(Strangers, AServerOfTheFirstReleaseIsToldHowToUpgrade) {
+  Stranger stranger(members.world, members[1], Authority::ours().member(3));
+  stranger.say(FrameType::kHello, "crcl\x01\x06");
+  EXPECT_TRUE(ends(stranger));
+  EXPECT_NE(stranger.refusal.find("upgrade the cluster to 0.2.0 first"), std::string::npos);
+}
+
 TEST_F(Strangers, WhoSaysNothingIsCut) {
   Stranger silent(members.world, members[1], Authority::ours().member(3));
   EXPECT_TRUE(members.world.run_until([&] { return silent.ended; }, kGreetingTime + seconds(1)));

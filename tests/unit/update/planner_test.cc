@@ -142,7 +142,7 @@ TEST_F(UpdatePlanner, PassesOverANodeThatIsOldOrLeavesBeforeItInstalls) {
   node("a1").is_ready = false;
   EXPECT_EQ(settle(), "a2");
   finish("a2");
-  EXPECT_EQ(status(), "Waiting 1/3 old: Pending: no answer yet; an older release never answers");
+  EXPECT_EQ(status(), "Waiting 1/3 old: Pending: no answer yet");
 }
 
 TEST_F(UpdatePlanner, StopsAtAFailureAndRetriesOnlyWhatIsLeft) {

@@ -15,10 +15,10 @@ k create service loadbalancer broker --tcp 1883
 pool_address() { k get service broker -o 'jsonpath={.status.loadBalancer.ingress[*].ip}'; }
 eventually_equal 20 172.30.0.200 pool_address
 
-upgrade() {  # upgrade N OPTIONS...
+restart() {  # restart N
   stop_daemon "$1"
   : > "$WORK/h$1/log"
-  start_server "$@"
+  start_server "$1"
   eventually 30 is_ready "$1"
 }
 has_settings() { on "$1" status | grep 'settings: api-vip=172.30.0.90 .*load-balancer-pool=172.30.0.200-172.30.0.210'; }
@@ -32,8 +32,11 @@ released start_server 8 "${options[@]}"
 eventually 30 nodes_ready 6 4
 equal "different ranges of four nodes under the release" "$(ranges)" 3
 
-for n in $SERVERS; do upgrade "$n" "${options[@]}"; done
-stop_daemon 9
+for n in $SERVERS 9; do
+  stop_daemon "$n"
+  : > "$WORK/h$n/log"
+done
+for n in $SERVERS; do start_server "$n" "${options[@]}"; done
 start_agent 9
 eventually_equal 90 4 ranges
 eventually 60 nodes_ready 6 4
@@ -41,7 +44,7 @@ for n in $SERVERS; do eventually 30 has_settings "$n"; done
 equal "warnings of the nodes that kept their range" "$(grep -h '^[WE] ' "$WORK"/h[67]/log | grep -v 'duplicate allocation' || [ $? = 1 ])" ""
 
 # The options are no longer needed.
-for n in $SERVERS; do upgrade "$n"; done
+for n in $SERVERS; do restart "$n"; done
 for n in $SERVERS; do eventually 30 has_settings "$n"; done
 eventually 20 "$KUBECTL" --server https://172.30.0.90:6443 --request-timeout=2s get nodes
 equal "the Service's address" "$(pool_address)" 172.30.0.200

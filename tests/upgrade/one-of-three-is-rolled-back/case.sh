@@ -20,7 +20,6 @@ for n in 7 8; do join_released "$n"; done
 eventually_equal 20 3 voters
 ks 6 create namespace "$NS" > /dev/null
 ks 6 create secret generic before --from-literal=a=before
-back_up_for_first_release 6
 for n in $SERVERS; do
   stop_daemon "$n"
   start_server "$n"

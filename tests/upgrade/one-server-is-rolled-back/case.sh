@@ -9,7 +9,6 @@ export KUBECONFIG=$WORK/laptop
 data=$WORK/h6/data
 ks 6 create secret generic before --from-literal=a=before
 dump_objects 6 "$WORK/objects.before"
-back_up_for_first_release 6
 upgrade_backups() { compgen -G "$data/backups/h6_upgrade-*.backup" | wc -l; }
 power_cut() { for n in 6 7; do crash "$n"; boot "$n"; done; }
 all_works() {
@@ -38,14 +37,11 @@ released start_agent 7
 all_works
 equal Secret "$(ks 6 get secret after -o 'jsonpath={.data.a}' | base64 -d)" after
 
-# The new release stores an object that the first one cannot read.
+# The backup of the upgrade lacks what was written later.
 stop_daemon 6
 start_server 6
 eventually 20 is_ready 6
-python3 -c 'import json
-print(json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "wide"}, "data": {f"k{n}": "" for n in range(11000)}}))' \
-  > "$WORK/wide.json"
-ks 6 create -f "$WORK/wide.json"
+ks 6 create configmap later
 crash 6
 boot 6
 restore_released 6
@@ -53,7 +49,7 @@ released start_server 6
 all_works
 objects_are_as_in 6 "$WORK/objects.before"
 refuses NotFound ks 6 get secret after
-refuses NotFound ks 6 get configmap wide
+refuses NotFound ks 6 get configmap later
 
 # The next upgrade takes a new backup.
 before=$(upgrade_backups)

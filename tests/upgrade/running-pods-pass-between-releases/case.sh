@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# The binary $RELEASED keeps all files of a Pod on the data disk, and this build most of them in the run directory. Each adopts the
-# Pods of the other, runs commands in them and restarts their containers, with and without a reboot in between.
+# This build and the binary $RELEASED each adopt the Pods of the other, run commands in them and restart their containers, with
+# and without a reboot in between.
 own_hosts 6
 export KUBECONFIG=$WORK/h6/kubeconfig
 host 6 "$RELEASED" image load "$WORK/demo.tar" --data-dir "$WORK/h6/data"
@@ -39,14 +39,7 @@ wait $pings || fail "a packet to the Pod was lost during the upgrade"
 restart_pod old 0
 equal "the Pod's link" "$(links)" "$link"
 equal "the network" "$(node_condition 6 NetworkDegraded message)" ""
-# The filter of source addresses knows the link under its former name.
-echo '{"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "open"}, "spec": {"ingress": [{}]}}' | ks 6 create -f -
-eventually 20 host 6 nft list table bridge coracle_policy
-contains "the filter" "$(host 6 nft list table bridge coracle_policy)" '!= "v9eb7-*"'
-check_pod old 1
-ks 6 delete networkpolicy open
 run_pod new
-equal "sandbox" "$(host 6 realpath "$WORK/h6/data/pods/$(ks 6 get pod new -o 'jsonpath={.metadata.uid}')/sandbox" | cut -d/ -f2)" run
 # Its fourth container runs in the writable layer of the third, and its record is not on the data disk yet.
 mkdir "$WORK/h6/input"
 ks 6 run looped --image coracle.local/demo:1 --overrides '{"spec": {"volumes": [{"name": "input", "hostPath": {"path": "'"$WORK"'/h6/input"}}],

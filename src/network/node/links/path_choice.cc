@@ -13,8 +13,7 @@ namespace {
 constexpr size_t kExternalAddressesMax = 2;
 
 std::string_view obstacle_to_encryption(const PathInputs& inputs, const ClusterNode& peer) {
-  if (!peer.record)
-    return "it has published no WireGuard key; see its condition NetworkDegraded, or upgrade it";
+  if (!peer.record) return "it has published no WireGuard key; see its condition NetworkDegraded";
   for (const Cidr& range : ranges_of(peer.pods)) {
     if (holds_any(range, inputs.host_addresses)) return "this host uses its Pod range";
     for (const port::RouteState& route : inputs.host.routes) {

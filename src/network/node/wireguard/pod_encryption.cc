@@ -100,7 +100,7 @@ Result<> PodEncryption::update(const PathInputs& inputs, const std::vector<Chose
                     inputs.self.is_behind_nat},
                    mesh_peers(inputs, paths), wireguard_mtu(inputs));
   check_forwarding(inputs);
-  note_obstacles(inputs, paths);
+  note_obstacles(paths);
   return filtered;
 }
 
@@ -133,12 +133,12 @@ void PodEncryption::check_forwarding(const PathInputs& inputs) {
   link_->allow_forwarding(dropping_chain_.empty());
 }
 
-// A node of an older release cannot report that it has no key, so the relays do.
-void PodEncryption::note_obstacles(const PathInputs& inputs, const std::vector<ChosenPath>& paths) {
+// A node without a key reports that itself.
+void PodEncryption::note_obstacles(const std::vector<ChosenPath>& paths) {
   const auto blocked = std::ranges::find_if(paths, [&](const ChosenPath& path) {
     const ClusterNode& node = *path.node;
     return path.kind == PathKind::kNone && node.role != api::EncryptionRole::kRevoked &&
-           node.pods != Networks() && (node.record || inputs.self.is_relay());
+           node.pods != Networks() && node.record;
   });
   std::string obstacle =
       blocked == paths.end()

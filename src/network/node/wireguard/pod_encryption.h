@@ -29,7 +29,7 @@ class PodEncryption final : port::Alarm {
   void on_alarm(port::Timer&) override { context_.pods.on_network_status(); }
   Result<> apply_filter(const PathInputs& inputs, const std::vector<ChosenPath>& paths);
   void check_forwarding(const PathInputs& inputs);
-  void note_obstacles(const PathInputs& inputs, const std::vector<ChosenPath>& paths);
+  void note_obstacles(const std::vector<ChosenPath>& paths);
   Result<> turn_off(const port::NetworkState& host);
   port::JobQueue& queue();
 

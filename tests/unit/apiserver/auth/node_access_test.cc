@@ -51,8 +51,7 @@ class NodeAccess : public testing::Test {
 
   Bench bench_;
   std::string node_uid_;
-  std::vector<std::string> groups_{"system:nodes", "coracle:identity:a",
-                                   "coracle:restricted-labels"};
+  std::vector<std::string> groups_{"system:nodes", "coracle:identity:a"};
 };
 
 TEST_F(NodeAccess, AMirrorPodMayReferToNothing) {
@@ -98,12 +97,23 @@ TEST_F(NodeAccess, ANodeSetsOnlyLabelsThatDescribeIt) {
   EXPECT_EQ(label(R"("a.node-restriction.kubernetes.io/b":"c")"), 403);
   EXPECT_EQ(label(R"("a.k8s.io/b":"c")"), 403);
   EXPECT_EQ(label(R"("node-role.kubernetes.io/worker":"")"), 403);
+}
 
-  groups_.pop_back();  // an agent of release 0.1.0
-  EXPECT_EQ(label(R"("node-role.kubernetes.io/worker":"")"), 200);
-  EXPECT_EQ(label(R"("node-role.kubernetes.io/edge":null)"), 403);
-  EXPECT_EQ(label(R"("node-role.kubernetes.io/control-plane":"")"), 403);
-  EXPECT_EQ(label(R"("a.node-restriction.kubernetes.io/b":"c")"), 403);
+TEST_F(NodeAccess, AnAgentOfTheFirstReleaseIsRefusedUntilItIsUpgraded) {
+  constexpr std::string_view kLeases =
+      "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
+  constexpr std::string_view kOld =
+      R"({"status":{"nodeInfo":{"kubeletVersion":"v1.36.2+coracle"}}})";
+  const std::string status = join({kOwnNode, "/status"});
+  bench_.create("/api/v1/namespaces", R"({"metadata":{"name":"kube-node-lease"}})");
+  bench_.merge(status, kOld);
+  EXPECT_EQ(as_node("POST", kLeases, R"({"metadata":{"name":"n1"}})"), 403);
+  EXPECT_EQ(as_node("PATCH", status, R"({"status":{"phase":"Running"}})"), 403);
+  EXPECT_EQ(as_node("PATCH", kOwnNode, R"({"metadata":{"labels":{"a":"b"}}})"), 200);
+  EXPECT_EQ(as_node("PATCH", status,
+                    R"({"status":{"nodeInfo":{"kubeletVersion":"v1.36.2+coracle.0.2.0"}}})"),
+            200);
+  EXPECT_EQ(as_node("POST", kLeases, R"({"metadata":{"name":"n1"}})"), 201);
 }
 
 TEST_F(NodeAccess, ANodeCannotChangeWhichDeviceHoldsItsName) {

@@ -145,15 +145,14 @@ TEST_F(CrashLoopTest, ALoopIsWrittenEverySixHours) {
   EXPECT_EQ(parse_record(read("/record.json"))->containers[0].attempt, restarts());
 }
 
-TEST_F(CrashLoopTest, AContainerThatRecoversIsWrittenWhereTheLastReleaseLooks) {
+TEST_F(CrashLoopTest, AContainerThatRecoversIsWrittenToTheDataDisk) {
   enter_loop();
   await_start();
   run(seconds(1));
   EXPECT_TRUE(container_state()["running"]);
-  EXPECT_FALSE(disk().stat(path("/containers/web-3")));
+  EXPECT_NE(parse_record(read("/record.json"))->containers[0].run, RunState::kRunning);
   run(minutes(2));
   EXPECT_EQ(parse_record(read("/record.json"))->containers[0].run, RunState::kRunning);
-  EXPECT_TRUE(disk().stat(path("/containers/web-3/config.json")));
 }
 
 TEST_F(CrashLoopTest, SuccessIsWrittenAtOnceAndFreesTheBuffers) {

@@ -73,7 +73,7 @@ TEST_F(RestartTest, WhatARebootDiscardsIsInTheRunDirectory) {
   run_web();
   port::Disk& disk = machine_.disk();
   const char* const discarded[] = {"/sandbox", "/etc/hosts", "/shutdown.json",
-                                   "/containers/web-0/config.json"};
+                                   "/run/bundles/web-0/config.json"};
   for (const char* path : discarded)
     EXPECT_TRUE(disk.stat(directory() + path)) << path;
   stop_agent();

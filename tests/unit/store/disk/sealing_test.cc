@@ -140,29 +140,21 @@ TEST_F(SealingTest, ANewKeySealsWhatIsThereAgain) {
   EXPECT_TRUE((*store)->get(api::kSecret, "d", "s199"));
 }
 
-TEST_F(SealingTest, NothingIsSealedBeforeAllUnderstandIt) {
-  group.sealed = false;  // the release before
+TEST_F(SealingTest, SecretsThatWereStoredInClearTextAreEncrypted) {
+  group.sealed = false;
   grow(3);
   group.sealed = true;
   ASSERT_NE(put(1, "old"), 0u);
-  for (raft::NodeId id = 1; id <= 3; ++id) {
-    sim::StoreGroup::Peer& peer = group.peer(id);
-    EXPECT_EQ(keys(id), "");
-    group.kill(peer);
-    ASSERT_TRUE(group.open(peer));
-    peer.transport->spoken = id < 3 ? Dialect::kWords : Dialect::kNewest;
-    ASSERT_TRUE(group.settle_all());
-    if (id == 3) break;
-    ASSERT_NE(put(id, "mixed" + std::to_string(id)), 0u);
-    EXPECT_EQ(keys(id), "");
-    EXPECT_EQ(peer.vault.renew().error().code, Code::kConflict);
+  for (auto& peer : group.peers()) {
+    EXPECT_EQ(keys(peer->id), "");
+    group.kill(*peer);
   }
   for (auto& peer : group.peers())
-    peer->transport->spoken = Dialect::kNewest;
+    ASSERT_TRUE(group.open(*peer));
   world.run_for(minutes(2));
   for (raft::NodeId id = 1; id <= 3; ++id) {
     EXPECT_EQ(keys(id).size(), 65u) << id;
-    EXPECT_TRUE(knows(id, "old") && knows(id, "mixed1"));
+    EXPECT_TRUE(knows(id, "old"));
   }
   EXPECT_EQ(backup(1).find(kCanary), std::string::npos) << "what was there is sealed, too";
 }
@@ -180,16 +172,10 @@ TEST_F(SealingTest, AMemberThatMissedAKeyGetsItWithTheSnapshot) {
   EXPECT_EQ(shown(last.id), "");
 }
 
-TEST_F(SealingTest, AMemberThatGetsNoKeysFromAnOlderReleaseGivesUpAndALostFileIsNamed) {
-  sim::StoreGroup::Peer& last = renew_key_without_last_member();
-  group.peer(1).transport->spoken = group.peer(2).transport->spoken = Dialect::kClocks;
-  ASSERT_TRUE(group.open(last));
-  const auto gave_up = [&] { return last.store->membership().standing().damaged; };
-  ASSERT_TRUE(world.run_until(gave_up, seconds(60))) << "the snapshot is sealed by the new key";
-  ASSERT_TRUE(group.replace(last));
-  ASSERT_TRUE(group.settle_all());
-  EXPECT_TRUE(knows(group.peers().back()->id, "a"));
-
+TEST_F(SealingTest, ALostKeyFileIsNamed) {
+  grow(3);
+  ASSERT_NE(put(1, "a"), 0u);
+  world.run_for(minutes(2));
   sim::StoreGroup::Peer& first = group.peer(1);
   group.kill(first);
   ASSERT_TRUE(first.machine->disk().remove(kKeyFile));

@@ -121,12 +121,9 @@ TEST_F(GroupTest, WhatIsPlannedForALeaderIsVoidOnceAnotherLeads) {
   }
 }
 
-TEST_F(GroupTest, TextsArePackedWhenAllMembersCanReadThem) {
+TEST_F(GroupTest, TextsArePackedInTheLog) {
   grow(3);
   const std::string plain(500, 'y');
-  const auto key = [](Dialect spoken, raft::NodeId id) {
-    return std::to_string(static_cast<int>(spoken) * 10 + static_cast<int>(id));
-  };
   const auto in_log_of = [&](raft::NodeId id) {
     port_sim::SimDisk& disk = group.peer(id).machine->disk();
     std::string log;
@@ -135,16 +132,12 @@ TEST_F(GroupTest, TextsArePackedWhenAllMembersCanReadThem) {
       log += *disk.read_file("/var/lib/coracle/store/log/" + name, 1 << 20);
     return log.find(plain) != std::string::npos;
   };
-  for (const Dialect spoken : {Dialect::kNewest, Dialect::kSealed}) {
-    for (const auto& peer : group.peers())
-      peer->transport->spoken = spoken;
-    for (raft::NodeId id = 1; id <= 2; ++id)
-      ASSERT_NE(put(id, key(spoken, id), plain), 0u);
-    ASSERT_TRUE(group.settle_all());
-    for (raft::NodeId id = 1; id <= 3; ++id) {
-      EXPECT_EQ(in_log_of(id), spoken == Dialect::kSealed) << id;
-      EXPECT_EQ(value(id, key(Dialect::kNewest, 1)), plain);
-    }
+  for (raft::NodeId id = 1; id <= 2; ++id)
+    ASSERT_NE(put(id, std::to_string(id), plain), 0u);
+  ASSERT_TRUE(group.settle_all());
+  for (raft::NodeId id = 1; id <= 3; ++id) {
+    EXPECT_FALSE(in_log_of(id)) << id;
+    EXPECT_EQ(value(id, "1"), plain);
   }
 }
 
@@ -632,9 +625,6 @@ TEST_F(GroupTest, ASignOfLifeReachesTheLeaderAndNoLog) {
   }
   EXPECT_EQ(ears[1].heard.size() + ears[2].heard.size() + ears[3].heard.size(), 3u);
   EXPECT_EQ(group.store(leader).version(), version);
-  const raft::NodeId follower = leader == 1 ? 2 : 1;
-  group.peer(follower).transport->spoken = Dialect::kFirst;
-  EXPECT_FALSE(group.store(follower).vouch("n")) << "an older leader would not understand it";
   for (raft::NodeId id = 1; id <= 3; ++id)
     group.store(id).membership().unlisten(ears[id]);
 }

@@ -71,12 +71,6 @@ TEST_F(TicksTest, AHeartbeatMayBeLate) {
   expect_to_tolerate_delay(350'000);
 }
 
-TEST_F(TicksTest, ALeaderOfTheLastReleaseMayAlsoSkipOne) {
-  for (const auto& peer : group.peers())
-    peer->transport->spoken = Dialect::kClocks;
-  expect_to_tolerate_delay(600'000);
-}
-
 TEST_F(TicksTest, AnIdleLeaderThatIsCutOffIsReplacedAndStepsDown) {
   await_heartbeat();
   group.net().cut_off(leader);
