@@ -7,21 +7,12 @@
 
 namespace coracle {
 
-std::string without_byte_order_mark(std::string_view bytes) {
-  if (bytes.starts_with("\xEF\xBB\xBF")) return std::string(bytes.substr(3));
-  const bool is_big_endian = bytes.starts_with("\xFE\xFF");
-  if (!is_big_endian && !bytes.starts_with("\xFF\xFE")) return std::string(bytes);
-  std::string text;
-  for (size_t at = 2; at + 1 < bytes.size(); at += 2) {
-    const char high = bytes[is_big_endian ? at : at + 1];
-    const char low = bytes[is_big_endian ? at + 1 : at];
-    text += high == 0 && static_cast<uint8_t>(low) < 0x80 ? low : '?';
-  }
-  return text;
+bool is_blank_file(std::string_view bytes) {
+  using namespace std::string_view_literals;
+  return bytes.find_first_not_of(" \t\r\n\0\xEF\xBB\xBF\xFE\xFF"sv) == std::string_view::npos;
 }
 
-std::vector<std::string> text_lines(std::string_view bytes) {
-  std::string text = without_byte_order_mark(bytes);
+std::vector<std::string> text_lines(std::string text) {
   std::ranges::replace(text, '\r', '\n');
   std::vector<std::string> lines;
   for (const std::string_view line : split(text, '\n')) {

@@ -8,11 +8,10 @@
 
 namespace coracle {
 
-// Of a text in UTF-8 or UTF-16. Of UTF-16, characters beyond ASCII become '?'.
-std::string without_byte_order_mark(std::string_view bytes);
+// A card that is pulled too early can have zeros in place of the text, or only a byte order mark.
+bool is_blank_file(std::string_view bytes);
 
-// The lines of such a text, without surrounding white space, empty lines and lines that begin with
-// '#'.
-std::vector<std::string> text_lines(std::string_view bytes);
+// The lines without surrounding white space, empty lines and lines that begin with '#'.
+std::vector<std::string> text_lines(std::string text);
 
 }  // namespace coracle

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/text_lines.h"
 #include "config/option_source.h"
 #include "json/tree.h"
 
@@ -57,12 +58,6 @@ std::vector<std::string> kernel_words(std::string_view line) {
       words.emplace_back();
   }
   return words;
-}
-
-// A card that is pulled too early can have zeros in place of the text, or only a byte order mark.
-bool is_blank_file(std::string_view text) {
-  using namespace std::string_view_literals;
-  return text.find_first_not_of(" \t\r\n\0\xEF\xBB\xBF\xFE\xFF"sv) == text.npos;
 }
 
 bool is_default_path(std::string_view option, const std::string& path) {

@@ -197,6 +197,7 @@ class Tree {
 
  private:
   friend struct Inside;
+  friend class YamlStream;
   Arena arena_;
   Item* root_ = nullptr;
 };

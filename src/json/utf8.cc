@@ -31,6 +31,12 @@ bool is_utf8(std::string_view text) {
   return text.empty();
 }
 
+Result<std::string_view> utf8_text(std::string_view bytes) {
+  constexpr std::string_view kByteOrderMark = "\uFEFF";
+  if (!is_utf8(bytes)) return fail(Code::kBadRequest, "the text is not UTF-8; save it as UTF-8");
+  return bytes.substr(bytes.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+}
+
 size_t utf8_put(char* to, uint32_t code) {
   if (code < 0x80) {
     to[0] = static_cast<char>(code);

@@ -15,26 +15,25 @@
 #include "json/scanner.h"
 #include "json/utf8.h"
 #include "json/yaml_scalar.h"
+#include "json/yaml_stream.h"
 
 namespace coracle::json {
 
-namespace {
-
-class Events {
+class YamlEvents {
  public:
-  explicit Events(std::string_view text) {
+  explicit YamlEvents(std::string_view text) : text_(text) {
     if (yaml_parser_initialize(&parser_) == 0) return;
     ready_ = true;
     // With no encoding set, libyaml takes it from a byte order mark and skips the mark.
     yaml_parser_set_input_string(&parser_, reinterpret_cast<const unsigned char*>(text.data()),
                                  text.size());
   }
-  ~Events() {
+  ~YamlEvents() {
     drop();
     if (ready_) yaml_parser_delete(&parser_);
   }
-  Events(const Events&) = delete;
-  Events& operator=(const Events&) = delete;
+  YamlEvents(const YamlEvents&) = delete;
+  YamlEvents& operator=(const YamlEvents&) = delete;
 
   // The event is valid until the next call. Null if the text is not YAML.
   const yaml_event_t* next() {
@@ -42,19 +41,34 @@ class Events {
     held_ = ready_ && yaml_parser_parse(&parser_, &event_) != 0;
     return held_ ? &event_ : nullptr;
   }
-  const char* problem() const { return parser_.problem != nullptr ? parser_.problem : "not YAML"; }
-  size_t line() const { return (held_ ? event_.start_mark.line : parser_.problem_mark.line) + 1; }
+  std::string problem() const {
+    const char* cause = parser_.problem != nullptr ? parser_.problem : "not YAML";
+    return is_undecodable() ? join({cause, "; save it as UTF-8 text"}) : cause;
+  }
+  size_t line() const {
+    if (is_undecodable())  // libyaml has only the offset then.
+      return static_cast<size_t>(
+                 std::ranges::count(text_.substr(0, parser_.problem_offset), '\n')) +
+             1;
+    return (held_ ? event_.start_mark.line : parser_.problem_mark.line) + 1;
+  }
+  std::string_view text() const { return text_; }
+  yaml_encoding_t encoding() const { return parser_.encoding; }  // known after the first event
 
  private:
+  bool is_undecodable() const { return parser_.error == YAML_READER_ERROR; }
   void drop() {
     if (held_) yaml_event_delete(&event_);
     held_ = false;
   }
+  std::string_view text_;
   yaml_parser_t parser_{};
   yaml_event_t event_{};
   bool ready_ = false;
   bool held_ = false;
 };
+
+namespace {
 
 std::string_view view(const yaml_event_t& event) {
   return {reinterpret_cast<const char*>(event.data.scalar.value), event.data.scalar.length};
@@ -82,11 +96,15 @@ constexpr char kMergeMark = '\xff';
 
 class Builder {
  public:
-  Builder(Arena& arena, std::string_view text, ParseNotes* notes)
+  Builder(Arena& arena, YamlEvents& events, ParseNotes* notes)
       : arena_(arena),
-        events_(text),
+        events_(events),
         notes_(notes) {}
-  Result<Item*> document();
+  // Reads up to the event `last`, or to the end of the stream. Null: there was no value.
+  Result<Item*> read(yaml_event_type_t last);
+  Result<Item*> only_document();
+  size_t root_line() const { return root_line_; }
+  bool is_at_end() const { return is_at_end_; }
   void keep_scalars_as_text() { as_text_ = true; }
 
  private:
@@ -124,29 +142,34 @@ class Builder {
   }
 
   Arena& arena_;
-  Events events_;
+  YamlEvents& events_;
   ParseNotes* notes_;
   std::vector<Level> levels_;
   std::map<std::string, const Item*, std::less<>> anchors_;
   Trail trail_;
   Item* root_ = nullptr;
+  size_t root_line_ = 0;
   size_t nodes_ = 0;
   size_t alias_bytes_ = 0;
   bool as_text_ = false;
+  bool is_at_end_ = false;
   const char* why_ = nullptr;
 };
 
-Result<Item*> Builder::document() {
+Result<Item*> Builder::read(yaml_event_type_t last) {
   for (;;) {
     const yaml_event_t* event = events_.next();
-    if (event == nullptr) refuse(events_.problem());
-    if (event == nullptr || !take(*event)) {
-      return fail(Code::kBadRequest,
-                  join({"invalid YAML at line ", std::to_string(events_.line()), ": ", why_}));
-    }
-    if (event->type == YAML_STREAM_END_EVENT) break;
+    if (event == nullptr) return fail(Code::kBadRequest, events_.problem());
+    if (!take(*event)) return fail(Code::kBadRequest, std::string(why_));
+    is_at_end_ = event->type == YAML_STREAM_END_EVENT;
+    if (is_at_end_ || event->type == last) return root_;
   }
-  return root_ != nullptr ? root_ : new_item(arena_, Type::kNull);
+}
+
+Result<Item*> Builder::only_document() {
+  Result<Item*> root = read(YAML_STREAM_END_EVENT);
+  if (!root) return std::move(root).with("invalid YAML at line " + std::to_string(events_.line()));
+  return *root != nullptr ? *root : new_item(arena_, Type::kNull);
 }
 
 bool Builder::take(const yaml_event_t& event) {
@@ -279,6 +302,7 @@ bool Builder::attach(Item* item) {
     if (item->is(Type::kNull)) return true;  // an empty document, as behind a closing `---`
     if (root_ != nullptr) return refuse("more than one document");
     root_ = item;
+    root_line_ = events_.line();
     return true;
   }
   Level& level = levels_.back();
@@ -359,17 +383,59 @@ Result<Node> Tree::parse_yaml(std::string_view text, ParseNotes* notes) {
   if (text.size() > limits::kJsonBytesMax) {
     return fail(Code::kBadRequest, "YAML document is too large");
   }
-  root_ = TRY(Builder(arena_, text, notes).document());
+  YamlEvents events(text);
+  root_ = TRY(Builder(arena_, events, notes).only_document());
   return root();
 }
 
 Result<Node> Tree::parse_yaml_as_text(std::string_view text, ParseNotes* notes) {
   root_ = nullptr;
   arena_ = Arena();
-  Builder builder(arena_, text, notes);
+  YamlEvents events(text);
+  Builder builder(arena_, events, notes);
   builder.keep_scalars_as_text();
-  root_ = TRY(builder.document());
+  root_ = TRY(builder.only_document());
   return root();
+}
+
+YamlStream::YamlStream(std::string_view bytes) : events_(std::make_unique<YamlEvents>(bytes)) {}
+
+YamlStream::~YamlStream() = default;
+
+Result<bool> YamlStream::next(Tree& tree, ParseNotes* notes) {
+  for (tree.clear(); !is_at_end_;) {
+    Builder builder(tree.arena_, *events_, notes);
+    Result<Item*> root = builder.read(YAML_DOCUMENT_END_EVENT);
+    line_ = root ? builder.root_line() : events_->line();
+    tree.root_ = TRY(std::move(root).with("invalid YAML"));
+    is_at_end_ = builder.is_at_end();
+    if (tree.root_ != nullptr) return true;
+  }
+  return false;
+}
+
+// libyaml has no events for comments. In UTF-16, an ASCII character is its byte and a zero.
+std::map<size_t, std::string> YamlStream::comments(std::string_view prefix) const {
+  const std::string_view bytes = events_->text();
+  const size_t width = events_->encoding() == YAML_UTF8_ENCODING ? 1 : 2;
+  const size_t low = events_->encoding() == YAML_UTF16BE_ENCODING ? 1 : 0;
+  std::map<size_t, std::string> found;
+  std::string line;
+  size_t number = 1;
+  for (size_t at = 0; at + width <= bytes.size(); at += width) {
+    const char c = bytes[at + low];
+    if (static_cast<unsigned char>(c) >= 0x80 || (width == 2 && bytes[at + 1 - low] != 0)) continue;
+    if (c != '\n' && c != '\r') {
+      line += c;
+      continue;
+    }
+    if (line.starts_with(prefix))
+      found[number] = trim(std::string_view(line).substr(prefix.size()));
+    line.clear();
+    if (c == '\n' && at >= width && bytes[at - width + low] == '\r') continue;
+    ++number;
+  }
+  return found;
 }
 
 }  // namespace coracle::json

@@ -37,7 +37,6 @@ Result<PublicKey> public_key_from_der(std::string der) {
 Result<std::vector<PublicKey>> public_keys_from_pem(std::string_view text) {
   constexpr std::string_view kBegin = "-----BEGIN PUBLIC KEY-----";
   constexpr std::string_view kEnd = "-----END PUBLIC KEY-----";
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
   std::vector<PublicKey> keys;
   for (text = trim(text); keys.empty() || !text.empty();) {
     const size_t end = text.find(kEnd, kBegin.size());

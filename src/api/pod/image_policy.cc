@@ -7,6 +7,7 @@
 #include "api/pod/image_name.h"
 #include "base/bytes.h"
 #include "base/ip.h"
+#include "json/utf8.h"
 
 namespace coracle::api {
 
@@ -99,7 +100,7 @@ Result<> ImagePolicy::add_entry(json::Node data, json::Node entry) {
                   "expected pairs of NAME.repositories and NAME.pub with public keys; keyless "
                   "signatures and certificates are not supported");
     if (entry == patterns) return {};
-    rule.keys = TRY(pki::public_keys_from_pem(keys.string()));
+    rule.keys = TRY(pki::public_keys_from_pem(TRY(json::utf8_text(keys.string()))));
     if (rule.keys.size() > kKeysOfRuleMax) return fail(Code::kInvalid, "the limit is 8 keys");
     entry = patterns;
   }

@@ -5,8 +5,8 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "base/text_lines.h"
 #include "cluster/recovery/revocations.h"
+#include "json/utf8.h"
 
 namespace coracle::cluster {
 
@@ -36,16 +36,16 @@ Result<std::vector<std::string>> read_revocation_files(port::Disk& disk,
                                                        const std::string& data_dir) {
   std::vector<std::string> texts;
   for (const char* name : {kRevocationsFile, kFormerRevocationsFile}) {
-    Result<std::string> text = disk.read_file(data_dir + name, kRevocationsBytesMax);
-    if (!text && text.error().code == Code::kNotFound) continue;
-    if (text) text = without_byte_order_mark(*text);
+    const Result<std::string> bytes = disk.read_file(data_dir + name, kRevocationsBytesMax);
+    if (!bytes && bytes.error().code == Code::kNotFound) continue;
+    const Result<std::string_view> text = bytes ? json::utf8_text(*bytes) : bytes.error();
     if (const auto parsed = text ? parse_revocations(*text) : text.error(); !parsed)
       return fail(
           Code::kCorrupt,
           join({"cannot read the revocations in ", data_dir, name, ": ", parsed.error().message,
                 "; copy that file from another server, or remove it and revoke again what "
                 "was revoked after the backup"}));
-    texts.push_back(std::move(*text));
+    texts.emplace_back(*text);
   }
   return texts;
 }

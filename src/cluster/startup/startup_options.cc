@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/text_lines.h"
 #include "cluster/foreign/kubelet_credentials.h"
 #include "cluster/join_addresses.h"
 #include "cluster/network_files.h"
@@ -13,7 +14,7 @@
 #include "cluster/startup/rehearsal.h"
 #include "config/node_taints.h"
 #include "config/option_source.h"
-#include "config/text_file.h"
+#include "json/utf8.h"
 #include "pki/join_token.h"
 
 namespace coracle::cluster {
@@ -42,7 +43,10 @@ Result<> resolve_role(std::string_view command, Config& config, port::Disk& disk
 }
 
 Result<> read_token_file(Config& config, port::Disk& disk) {
-  const std::vector<std::string> lines = TRY(read_text_lines(disk, config.token_file));
+  constexpr size_t kTokenFileBytesMax = 64 * 1024;
+  const std::string bytes = TRY(disk.read_file(config.token_file, kTokenFileBytesMax));
+  const std::vector<std::string> lines =
+      text_lines(std::string(TRY(json::utf8_text(bytes).with(config.token_file))));
   if (lines.size() != 1)
     return fail(Code::kBadRequest, config.token_file + " must have one line, the join token");
   config.token = lines.front();

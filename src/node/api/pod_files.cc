@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/ip.h"
+#include "json/utf8.h"
 
 namespace coracle::node {
 
@@ -32,7 +33,8 @@ std::vector<std::string> words(std::string_view line) {
 }
 
 Resolver parse_resolver(std::string_view text) {
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);  // a byte order mark
+  // The C library takes comments in any encoding, so another one is no error here.
+  if (const Result<std::string_view> decoded = json::utf8_text(text)) text = *decoded;
   Resolver resolver;
   for (const std::string_view line : split(text, '\n')) {
     std::vector<std::string> parts = words(line.substr(0, line.find_first_of("#;")));

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "json/utf8.h"
 #include "storage/node/volumes/volumes.h"
 
 namespace coracle::node {
@@ -33,7 +34,7 @@ Result<std::string> read_env_file(const VolumeContext& context, json::Node selec
 }  // namespace
 
 Result<std::optional<std::string>> env_file_value(std::string_view text, std::string_view key) {
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);  // a byte order mark
+  text = TRY(json::utf8_text(text));
   const auto line_end = [text](size_t from) {
     return std::min(text.find('\n', from), text.size());
   };

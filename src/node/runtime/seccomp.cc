@@ -5,6 +5,7 @@
 #include <cerrno>
 
 #include "base/bytes.h"
+#include "json/utf8.h"
 #include "json/writer.h"
 #include "node/host/machine.h"
 
@@ -221,10 +222,10 @@ Result<std::string> localhost_seccomp(port::Disk& disk,
     if (!found) continue;
     if (found->type != port::FileType::kFile)
       return fail(Code::kBadRequest, join({failure, ": ", path, " is not a file"}));
-    const std::string text = TRY(disk.read_file(path, kProfileBytesMax).with(failure));
-    const size_t begin = text.starts_with("\xEF\xBB\xBF") ? 3 : 0;  // a byte order mark
+    const std::string bytes = TRY(disk.read_file(path, kProfileBytesMax).with(failure));
+    const std::string_view text = TRY(json::utf8_text(bytes).with(failure));
     json::Tree tree;
-    const json::Node profile = TRY(tree.parse(std::string_view(text).substr(begin)).with(failure));
+    const json::Node profile = TRY(tree.parse(text).with(failure));
     if (profile["defaultAction"].string().empty())
       return fail(Code::kBadRequest, join({failure, ": ", path, " has no defaultAction"}));
     for (const json::Node rule : profile["syscalls"]) {

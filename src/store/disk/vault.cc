@@ -8,6 +8,7 @@
 #include "base/error_reason.h"
 #include "base/log.h"
 #include "base/text_lines.h"
+#include "json/utf8.h"
 #include "pki/digest.h"
 #include "pki/seal.h"
 #include "port/may_exist.h"
@@ -35,14 +36,16 @@ Result<std::vector<std::string>> read_secrets_keys(port::Disk& disk, const std::
         fail(Code::kCorrupt, join({path, " is damaged: ", cause, "; copy it from another server"})),
         kSecretsKeyUnusable);
   };
+  const std::string bytes = TRY(disk.read_file(path));
+  const Result<std::string_view> text = json::utf8_text(bytes);
+  if (!text) return damaged(text.error().message + " if this is your own copy");
   std::vector<std::string> keys;
-  for (const std::string& line : text_lines(TRY(disk.read_file(path)))) {
+  for (const std::string& line : text_lines(std::string(*text))) {
     std::optional<std::string> key =
         from_hex(trim(std::string_view(line).substr(0, line.find('#'))));
     if (!key || key->size() != pki::kSealKeyBytes)
-      return damaged(join({"key ", std::to_string(keys.size() + 1),
-                           " is not a line of 64 hexadecimal digits, in UTF-8 or in UTF-16 with a "
-                           "byte order mark"}));
+      return damaged(join(
+          {"key ", std::to_string(keys.size() + 1), " is not a line of 64 hexadecimal digits"}));
     keys.push_back(std::move(*key));
   }
   if (keys.empty()) return damaged("it has no key");

@@ -198,14 +198,14 @@ TEST_F(StartupTest, ATokenFileIsReadAsEditorsSaveIt) {
   for (const std::string_view text : {"ab"sv,
                                       "\xEF\xBB\xBF"
                                       "ab\r\n"sv,
-                                      "\xEF\xBB\xBF# site 4\n\n ab \n"sv,
-                                      "\xFF\xFE"
-                                      "a\0b\0\r\0\n\0"sv,
-                                      "\xFE\xFF\0a\0b"sv}) {
+                                      "\xEF\xBB\xBF# site 4\n\n ab \n"sv}) {
     write("/boot/token", text);
     EXPECT_EQ(start("token-file: /boot/token"), "server");
     EXPECT_EQ(config.token, "ab");
   }
+  write("/boot/token", "\xFF\xFEx\0"sv);
+  EXPECT_EQ(start("token-file: /boot/token"),
+            "token-file: /boot/token: the text is not UTF-8; save it as UTF-8");
   write("/boot/token", "\n");
   EXPECT_EQ(start("token-file: /boot/token"),
             "token-file: /boot/token must have one line, the join token");

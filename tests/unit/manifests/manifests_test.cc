@@ -40,9 +40,32 @@ TEST(ManifestFile, ReadsWhatWindowsSaves) {
   for (const char c : "kind: A\r\napiVersion: v1\r\nmetadata:\r\n  name: "sv)
     utf16 += {c, '\0'};
   EXPECT_EQ(manifest_summary(utf16 + std::string("\x3D\xD8\x00\xDE"sv)), "😀@1 ");
-  EXPECT_EQ(manifest_summary(join(
-                {"\xEF\xBB\xBF", manifest_map("a"), "---\r\n\xEF\xBB\xBF", manifest_map("b")})),
-            "a@1 b@5 ");
+  const std::string marked = "\xEF\xBB\xBF" + manifest_map("a");
+  EXPECT_EQ(manifest_summary(join({marked, "---\r\n", manifest_map("b")})), "a@1 b@5 ");
+  EXPECT_EQ(manifest_summary(join({marked, "---\r\n", marked})),
+            "line 5: a byte order mark within the file; remove it");
+  for (const std::string_view blank : {"\xEF\xBB\xBF\r\n"sv, "\xFF\xFE\n\0"sv, "\0\0\0"sv})
+    EXPECT_EQ(manifest_summary(blank), "line 1: the file is empty");
+}
+
+TEST(ManifestFile, ACommentNamesTheNamespaceOfLaterObjectsInEachEncoding) {
+  const std::string text = join({"# coracle.io/namespace: one\r\n", manifest_map("a"), "---\r\n",
+                                 manifest_map("b"), "# coracle.io/namespace: two\r---\n",
+                                 manifest_map("c, namespace: own"), "---\n", manifest_map("d")});
+  std::string little = "\xFF\xFE";
+  std::string big = "\xFE\xFF";
+  for (const char c : text) {
+    little += {c, '\0'};
+    big += {'\0', c};
+  }
+  for (const std::string& bytes : {text, "\xEF\xBB\xBF" + text, little, big}) {
+    const Result<std::vector<api::ManifestObject>> objects = api::parse_manifest(bytes);
+    ASSERT_TRUE(objects) << objects.error().message;
+    std::string namespaces;
+    for (const api::ManifestObject& object : *objects)
+      namespaces += object.ns + " ";
+    EXPECT_EQ(namespaces, "one one own two ");
+  }
 }
 
 TEST(ManifestFile, NamesTheLineOfAnError) {
@@ -51,8 +74,9 @@ TEST(ManifestFile, NamesTheLineOfAnError) {
   EXPECT_EQ(manifest_summary(first + "a: 1\nb: c: d\n"),
             "line 6: invalid YAML: mapping values are not allowed in this context");
   EXPECT_EQ(manifest_summary(first + "# caf\xE9\n"),
-            "line 5: invalid UTF-8; save the file as UTF-8");
-  EXPECT_EQ(manifest_summary(first + std::string(8, '\0')), "line 5: control character");
+            "line 5: invalid YAML: incomplete UTF-8 octet sequence; save it as UTF-8 text");
+  EXPECT_EQ(manifest_summary(first + std::string(8, '\0')),
+            "line 5: invalid YAML: control characters are not allowed; save it as UTF-8 text");
   EXPECT_EQ(manifest_summary(first + "\nkind: Pod\n"), "line 6: apiVersion is missing");
   EXPECT_EQ(manifest_summary(manifest_map("a") + manifest_map("b")).substr(0, 24),
             "line 1: duplicate field ");

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/log.h"
+#include "json/utf8.h"
 
 namespace coracle::proxy {
 namespace {
@@ -208,7 +209,8 @@ void DnsForwarder::report_file_problem(const std::string& problem) {
 }
 
 void DnsForwarder::use_servers(std::string_view text) {
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);  // a byte order mark
+  // The C library takes comments in any encoding, so another one is no error here.
+  if (const Result<std::string_view> decoded = json::utf8_text(text)) text = *decoded;
   search_domains_ = search_domains_in(std::string(text));
   std::vector<Upstream> servers;
   for (const std::string& host : name_servers_in(text)) {

@@ -20,12 +20,6 @@ struct SecretsKeyFileTest : ::testing::Test {
       text += hex(key) + "\n";
     return text;
   }
-  static std::string utf16(std::string_view text, bool is_big_endian) {
-    std::string out = is_big_endian ? "\xFE\xFF" : "\xFF\xFE";
-    for (const char letter : text)
-      out += is_big_endian ? std::string{'\0', letter} : std::string{letter, '\0'};
-    return out;
-  }
 
   port_sim::World world{1};
   port::Disk& disk = world.machine().disk();
@@ -36,8 +30,7 @@ struct SecretsKeyFileTest : ::testing::Test {
 
 TEST_F(SecretsKeyFileTest, IsReadAsEditorsSaveIt) {
   const std::string edited = join({"# site 1\r\n\r\n ", std::string(64, 'A'), " # new\r\n", two});
-  for (const std::string& bytes :
-       {both, edited, "\xEF\xBB\xBF" + edited, utf16(edited, false), utf16(edited, true)})
+  for (const std::string& bytes : {both, edited, "\xEF\xBB\xBF" + edited})
     EXPECT_EQ(read(bytes), both);
 }
 
@@ -45,12 +38,13 @@ TEST_F(SecretsKeyFileTest, MayHoldTheMostKeys) {
   std::string all;
   for (size_t count = 0; count < kSecretsKeysMax; ++count)
     all += one + "\n";
-  EXPECT_EQ(read(utf16(all, false)), all);
+  EXPECT_EQ(read(all), all);
 }
 
 TEST_F(SecretsKeyFileTest, AnErrorNamesTheKey) {
   EXPECT_TRUE(contains(read(join({one, "\n", two.substr(2)})), "key 2 is not"));
   EXPECT_TRUE(contains(read("# empty\n"), "no key"));
+  EXPECT_TRUE(contains(read("\xFF\xFE" + one), "is not UTF-8; save it as UTF-8"));
 }
 
 }  // namespace
