@@ -87,25 +87,6 @@ std::optional<Bits> list(std::string_view text, const Range& range) {
   return all;
 }
 
-// Go durations of whole seconds: "1h30m", "90s".
-std::optional<int64_t> period(std::string_view text) {
-  int64_t total = 0;
-  if (text.empty()) return std::nullopt;
-  while (!text.empty()) {
-    size_t digits = 0;
-    while (digits < text.size() && text[digits] >= '0' && text[digits] <= '9')
-      ++digits;
-    const std::optional<uint64_t> count = parse_unsigned(text.substr(0, digits));
-    if (!count || *count > 1'000'000 || digits == text.size()) return std::nullopt;
-    const char unit = text[digits];
-    const int64_t seconds = unit == 'h' ? 3600 : unit == 'm' ? 60 : unit == 's' ? 1 : 0;
-    if (seconds == 0) return std::nullopt;
-    total += static_cast<int64_t>(*count) * seconds;
-    text.remove_prefix(digits + 1);
-  }
-  return total > 0 ? std::optional<int64_t>(total) : std::nullopt;
-}
-
 std::vector<std::string_view> words(std::string_view text) {
   std::vector<std::string_view> all;
   for (std::string_view each : split(text, ' ')) {
@@ -140,9 +121,10 @@ std::optional<CronSchedule> CronSchedule::parse(std::string_view text) {
   text = trim(text);
   CronSchedule schedule;
   if (text.starts_with("@every ")) {
-    const std::optional<int64_t> every = period(trim(text.substr(7)));
-    if (!every) return std::nullopt;
-    schedule.every_seconds = *every;
+    constexpr Duration kPeriodMax = seconds(3'600'000'000);  // leaves room to add it to a time
+    const std::optional<Duration> every = parse_duration(trim(text.substr(7)));
+    if (!every || *every < seconds(1) || *every > kPeriodMax) return std::nullopt;
+    schedule.every_seconds = every->seconds();
     return schedule;
   }
   for (const auto& [name, meaning] : kShorthands) {

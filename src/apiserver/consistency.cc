@@ -11,7 +11,6 @@
 #include "apiserver/rest/watch.h"
 #include "base/bytes.h"
 #include "base/limits.h"
-#include "cel/library.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -65,9 +64,9 @@ Freshness freshness_to_refuse(const Parts& parts, const Request& request, const 
 std::optional<Duration> request_timeout(const Request& request) {
   if (request.http.query.find("timeout=") == std::string::npos) return std::nullopt;
   for (const auto& [name, value] : http::parse_query(request.http.query)) {
-    Duration timeout;
-    if (name == "timeout" && cel::parse_duration(value, timeout.ns) && timeout.ns > 0)
-      return std::min(timeout, limits::kRequestTimeout);
+    const std::optional<Duration> timeout =
+        name == "timeout" ? parse_duration(value) : std::nullopt;
+    if (timeout && timeout->ns > 0) return std::min(*timeout, limits::kRequestTimeout);
   }
   return std::nullopt;
 }

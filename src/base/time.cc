@@ -1,12 +1,33 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "base/time.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "base/bytes.h"
 #include "base/timestamp.h"
 
 namespace coracle {
 
 namespace {
+
+// Takes the text up to `end` off its front.
+std::string_view take_prefix(std::string_view& text, size_t end) {
+  end = std::min(end, text.size());
+  return std::exchange(text, text.substr(end)).substr(0, end);
+}
+
+// 0 for an unknown unit.
+uint64_t unit_nanoseconds(std::string_view name, Days days) {
+  constexpr uint64_t kSecond = 1'000'000'000;
+  constexpr std::pair<std::string_view, uint64_t> kUnits[] = {
+      {"ns", 1},         {"us", 1000},   {"\u00b5s", 1000},   {"\u03bcs", 1000},
+      {"ms", 1'000'000}, {"s", kSecond}, {"m", 60 * kSecond}, {"h", 3600 * kSecond}};
+  for (const auto& [each, ns] : kUnits) {
+    if (each == name) return ns;
+  }
+  return name == "d" && days == Days::kAllowed ? 86'400 * kSecond : 0;
+}
 
 struct Civil {
   int64_t year;
@@ -149,6 +170,34 @@ std::optional<Wall> parse_rfc3339(std::string_view text) {
   const std::optional<Timestamp> at = parse_timestamp(text);
   if (!at || at->seconds > kSecondsMax || at->seconds < -kSecondsMax) return std::nullopt;
   return Wall{at->seconds * 1'000'000'000 + at->nanos};
+}
+
+std::optional<Duration> parse_duration(std::string_view text, Days days) {
+  constexpr std::string_view kDigits = "0123456789";
+  const bool negative = text.starts_with('-');
+  if (negative || text.starts_with('+')) text.remove_prefix(1);
+  uint64_t sum = 0;
+  for (bool more = text != "0"; more; more = !text.empty()) {
+    const std::string_view whole = take_prefix(text, text.find_first_not_of(kDigits));
+    if (text.starts_with('.')) text.remove_prefix(1);
+    const std::string_view fraction =
+        take_prefix(text, text.find_first_not_of(kDigits)).substr(0, 18);
+    const uint64_t unit =
+        unit_nanoseconds(take_prefix(text, text.find_first_of(".0123456789")), days);
+    const std::optional<uint64_t> count = whole.empty() ? 0 : parse_unsigned(whole);
+    if (unit == 0 || !count || (whole.empty() && fraction.empty())) return std::nullopt;
+    double scale = 1;
+    for (size_t i = 0; i < fraction.size(); ++i)
+      scale *= 10;
+    const double rest = static_cast<double>(parse_unsigned(fraction).value_or(0)) *
+                        (static_cast<double>(unit) / scale);
+    uint64_t part = 0;
+    if (__builtin_mul_overflow(*count, unit, &part) || __builtin_add_overflow(sum, part, &sum) ||
+        __builtin_add_overflow(sum, static_cast<uint64_t>(rest), &sum))
+      return std::nullopt;
+  }
+  if (sum > uint64_t{INT64_MAX} + (negative ? 1 : 0)) return std::nullopt;
+  return Duration{static_cast<int64_t>(negative ? 0 - sum : sum)};
 }
 
 std::string human_duration(Duration age) {

@@ -61,6 +61,11 @@ std::string rfc3339(Wall at);        // 2006-01-02T15:04:05Z: metav1.Time
 std::string rfc3339_micro(Wall at);  // 2006-01-02T15:04:05.000000Z: metav1.MicroTime
 std::string rfc3339_nano(Wall at);   // 2006-01-02T15:04:05.000000000Z: CRI log lines
 std::optional<Wall> parse_rfc3339(std::string_view text);  // any fraction, Z or +-hh:mm
+
+// Go's time.ParseDuration: "1h30m", "-1.5s", "0". Coracle's own options also have the unit "d".
+enum class Days : uint8_t { kRefused, kAllowed };
+std::optional<Duration> parse_duration(std::string_view text, Days days = Days::kRefused);
+
 std::string human_duration(
     Duration age);  // "5s", "3m20s", "4d2h": apimachinery duration.HumanDuration
 

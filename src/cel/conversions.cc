@@ -88,8 +88,8 @@ Value parse(Type to, std::string_view written) {
     out = parse_time(written);
     if (out.type != to) out = parse_time(join({written, "T00:00:00Z"}));  // format: date
   } else if (to == Type::kDuration) {
-    int64_t ns = 0;
-    if (parse_duration(written, ns)) out = integer(ns, to);
+    if (const std::optional<Duration> parsed = parse_duration(written))
+      out = integer(parsed->ns, to);
   }
   return out;
 }

@@ -50,7 +50,6 @@ Value compare_sets(Evaluation& evaluation, const Value* arguments, char which);
 // times.cc
 inline constexpr int64_t kFirstTime = -62'135'596'800;  // 0001-01-01T00:00:00Z
 std::string duration_text(int64_t ns);
-bool parse_duration(std::string_view text, int64_t& ns);         // "1h30m", "-1.5s"
 bool parse_schema_duration(std::string_view text, int64_t& ns);  // also "7d", "1 day"
 Value make_time(int64_t seconds, int64_t nanos);                 // an error outside years 1 to 9999
 Value parse_time(std::string_view text);                         // a null if it is none

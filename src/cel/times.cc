@@ -53,53 +53,18 @@ std::string_view take_while(std::string_view& text, bool (*belongs)(char)) {
   return std::exchange(text, text.substr(size)).substr(0, size);
 }
 
-uint64_t unit_nanoseconds(std::string_view name) {
-  constexpr std::pair<std::string_view, int64_t> kUnits[] = {
-      {"ns", 1},         {"us", 1000},   {"\u00b5s", 1000},   {"\u03bcs", 1000},
-      {"ms", 1'000'000}, {"s", kSecond}, {"m", 60 * kSecond}, {"h", 3600 * kSecond}};
-  for (const auto& [each, ns] : kUnits) {
-    if (each == name) return static_cast<uint64_t>(ns);
-  }
-  return 0;
-}
-
 }  // namespace
 
 void use_time_zones(const TimeZones* zones) {
   named_zones = zones;
 }
 
-bool parse_duration(std::string_view text, int64_t& ns) {
-  const bool negative = text.starts_with('-');
-  if (negative || text.starts_with('+')) text.remove_prefix(1);
-  uint64_t sum = 0;
-  if (text.empty()) return false;
-  for (bool more = text != "0"; more; more = !text.empty()) {
-    const std::string_view whole = take_while(text, is_digit);
-    if (text.starts_with('.')) text.remove_prefix(1);
-    const std::string_view fraction = take_while(text, is_digit).substr(0, 18);
-    const uint64_t unit =
-        unit_nanoseconds(take_while(text, [](char c) { return c != '.' && !is_digit(c); }));
-    const std::optional<uint64_t> count = whole.empty() ? 0 : parse_unsigned(whole);
-    if (unit == 0 || !count || (whole.empty() && fraction.empty())) return false;
-    double scale = 1;
-    for (size_t i = 0; i < fraction.size(); ++i)
-      scale *= 10;
-    const double rest = static_cast<double>(parse_unsigned(fraction).value_or(0)) *
-                        (static_cast<double>(unit) / scale);
-    uint64_t part = 0;
-    if (__builtin_mul_overflow(*count, unit, &part) || __builtin_add_overflow(sum, part, &sum) ||
-        __builtin_add_overflow(sum, static_cast<uint64_t>(rest), &sum))
-      return false;
-  }
-  if (sum > uint64_t{INT64_MAX} + (negative ? 1 : 0)) return false;
-  ns = static_cast<int64_t>(negative ? 0 - sum : sum);
-  return true;
-}
-
 // kube-openapi strfmt.ParseDuration: numbers with units anywhere in the text.
 bool parse_schema_duration(std::string_view text, int64_t& ns) {
-  if (parse_duration(text, ns)) return true;
+  if (const std::optional<Duration> as_in_go = parse_duration(text)) {
+    ns = as_in_go->ns;
+    return true;
+  }
   struct Unit {
     std::string_view names;
     std::string_view prefix;

@@ -11,9 +11,8 @@ namespace coracle::control {
 
 Result<Duration> parse_shutdown_grace_period(std::string_view text) {
   if (text.empty()) return seconds(30);
-  if (text == "0" || text == "0s") return Duration{};
-  const auto period = cluster::parse_ttl(text);
-  if (period && *period && **period <= minutes(10)) return **period;
+  const std::optional<Duration> period = parse_duration(text);
+  if (period && *period >= Duration() && *period <= minutes(10)) return *period;
   return fail(Code::kBadRequest, join({"shutdown-grace-period: invalid duration \"", text,
                                        "\": use 0 to 10m, for example 45s or 2m"}));
 }

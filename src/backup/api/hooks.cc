@@ -2,7 +2,6 @@
 #include "backup/api/hooks.h"
 
 #include "base/bytes.h"
-#include "cel/library.h"
 
 namespace coracle::backup {
 
@@ -25,7 +24,8 @@ std::optional<BackupHook> backup_hook(json::Node pod, HookPhase phase) {
     json::write_string(hook.command, command);
     hook.command += "]";
   }
-  if (Duration timeout; cel::parse_duration(value("timeout"), timeout.ns) && timeout > Duration())
+  if (const Duration timeout = parse_duration(value("timeout")).value_or(Duration());
+      timeout.ns > 0)
     hook.timeout = std::min(timeout, minutes(7 * 24 * 60));
   hook.may_fail = value("on-error") == "Continue";
   return hook;

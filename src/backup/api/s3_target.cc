@@ -51,19 +51,6 @@ class S3Keys {
   std::string problem_;
 };
 
-// As Go writes it, such as "5m" or "1m30s". Zero if it is invalid.
-Duration parse_s3_timeout(std::string_view text) {
-  Duration sum;
-  while (!text.empty() && sum < minutes(24 * 60)) {
-    const size_t length = std::min(text.find_first_of("hms"), text.size() - 1) + 1;
-    const Result<std::optional<Duration>> term = cluster::parse_ttl(text.substr(0, length));
-    if (!term && !has_word("0h 0m 0s", ' ', text.substr(0, length))) return {};
-    if (term) sum = sum + term->value_or(Duration());
-    text.remove_prefix(length);
-  }
-  return sum;
-}
-
 bool is_plain_word(const std::string& text) {
   return !text.empty() && text.front() != '.' && http::percent_encode(text) == text;
 }
@@ -119,7 +106,9 @@ void take_transport(S3Keys& keys, S3Location& location) {
     keys.expect(location.proxies.proxy_for(location.bucket_url).has_value(),
                 "http://HOST:PORT, or none");
   }
-  location.timeout = parse_s3_timeout(keys.take("timeout", "5m"));
+  location.timeout =
+      std::min(parse_duration(keys.take("timeout", "5m"), Days::kAllowed).value_or(Duration()),
+               minutes(365 * 24 * 60));
   keys.expect(location.timeout > Duration{}, "a duration such as 5m");
 }
 

@@ -69,23 +69,9 @@ std::vector<api::ObjectRef> list_token_secrets(const api::State& state) {
 
 Result<std::optional<Duration>> parse_ttl(std::string_view text) {
   if (text == "0") return std::optional<Duration>();
-  const auto number = text.empty() ? std::nullopt : parse_unsigned(text.substr(0, text.size() - 1));
-  constexpr uint64_t kMost = 100'000;
-  if (number && *number > 0 && *number <= kMost) {
-    const auto count = static_cast<int64_t>(*number);
-    switch (text.back()) {
-      case 's':
-        return std::optional(seconds(count));
-      case 'm':
-        return std::optional(minutes(count));
-      case 'h':
-        return std::optional(minutes(count * 60));
-      case 'd':
-        return std::optional(minutes(count * 24 * 60));
-      default:
-        break;
-    }
-  }
+  constexpr Duration kTtlMax = minutes(int64_t{100'000} * 24 * 60);
+  const std::optional<Duration> ttl = parse_duration(text, Days::kAllowed);
+  if (ttl && *ttl >= seconds(1) && *ttl <= kTtlMax) return ttl;
   return fail(Code::kBadRequest,
               join({"invalid duration \"", text, "\": use 30m, 24h, 7d, or 0 for no expiry"}));
 }
