@@ -64,6 +64,7 @@ class Connection final : public budget::Evictable,
   void start(std::shared_ptr<const TlsServerContext> tls);  // takes a handshake slot
   void start_plain(uint16_t local_port);                    // instead, right after the constructor
   void start_local(const budget::Owner& owner);             // likewise
+  void start_cleartext();                                   // likewise
   void step_handshake();                                    // while has_handshake_input()
   void stop();
   // Retires it at once, without telling the peer. It is safe anywhere, also inside a call to the
@@ -102,7 +103,6 @@ class Connection final : public budget::Evictable,
   void finish();  // after everything written
 
  private:
-  void start_cleartext();
   void on_bytes(std::string_view bytes) override;         // until start()
   void on_closed(std::string_view) override { evict(); }  // until start()
   void on_handshake_input() override;

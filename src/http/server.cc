@@ -48,6 +48,7 @@ class Server::State final : public port::Acceptor,
   }
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
+  Connection* admit(std::unique_ptr<port::Stream> stream);  // Null: there is no room for it.
   void stop_accepting();
   void drop_untrusted();
   Connection& add_cleartext(std::unique_ptr<port::Stream> stream,
@@ -88,10 +89,15 @@ class Server::State final : public port::Acceptor,
 };
 
 void Server::State::on_accept(std::unique_ptr<port::Stream> stream) {
-  if (tls == nullptr) return;  // closes it
-  if (!make_room_for(stream->peer().host))
-    return budget::count_refusal("connections", budget::Tier::kUnauthenticated, {});
-  connections_.push_back(std::make_unique<Connection>(around_, std::move(stream)));
+  if (tls != nullptr) admit(std::move(stream));  // Otherwise it is closed.
+}
+
+Connection* Server::State::admit(std::unique_ptr<port::Stream> stream) {
+  if (make_room_for(stream->peer().host))
+    return connections_.emplace_back(std::make_unique<Connection>(around_, std::move(stream)))
+        .get();
+  budget::count_refusal("connections", budget::Tier::kUnauthenticated, {});
+  return nullptr;
 }
 
 Connection& Server::State::add_cleartext(std::unique_ptr<port::Stream> stream,
@@ -333,6 +339,10 @@ Result<> Server::listen(port::Network& network, const port::Endpoint& at) {
 void Server::serve_plain(std::unique_ptr<port::Stream> stream, uint16_t local_port) {
   state_->add_cleartext(std::move(stream), kPlainConnectionsMax, "health_connections")
       .start_plain(local_port);
+}
+
+void Server::serve_loopback(std::unique_ptr<port::Stream> stream) {
+  if (Connection* connection = state_->admit(std::move(stream))) connection->start_cleartext();
 }
 
 void Server::serve_local(std::unique_ptr<port::Stream> stream, const budget::Owner& owner) {

@@ -113,6 +113,9 @@ class Server final {
   // health checks: it gets one request of at most 4 KiB, and 5 seconds. Of 32 such connections, the
   // oldest of the busiest address gives way to a new one.
   void serve_plain(std::unique_ptr<port::Stream> stream, uint16_t local_port);
+  // Serves HTTP/1.1 without TLS on a connection that the caller has accepted on loopback. It has
+  // the limits of a TLS connection, and is a stranger until Response::vouch().
+  void serve_loopback(std::unique_ptr<port::Stream> stream);
   // Serves HTTP/2 without TLS on an accepted connection of a Unix socket, whose permissions have
   // authenticated the client as `owner`. Of 64 such connections, the oldest gives way to a new one.
   void serve_local(std::unique_ptr<port::Stream> stream, const budget::Owner& owner);

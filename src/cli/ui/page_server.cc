@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/ui/page_server.h"
 
-#include <algorithm>
+#include <list>
+#include <utility>
 
 #include "base/bytes.h"
 #include "cli/ui/api_relay.h"
@@ -12,17 +13,30 @@ namespace coracle::cli {
 
 namespace {
 
-constexpr size_t kPageConnectionsMax = 64;
-constexpr size_t kPageRequestBytesMax = 64 * 1024;  // Other programs on localhost set cookies.
 constexpr Duration kRenewSessionAfter = seconds(30);
 
-constexpr std::string_view kPageHeaders =
-    "content-security-policy: default-src 'none'; script-src 'self'; style-src 'self'; "
-    "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
-    "require-trusted-types-for 'script'\r\n"
-    "cross-origin-resource-policy: same-origin\r\ncross-origin-opener-policy: same-origin\r\n"
-    "x-content-type-options: nosniff\r\nreferrer-policy: no-referrer\r\ncache-control: no-store\r\n"
-    "connection: close\r\n\r\n";
+void start_answer(http::Response& response,
+                  int status,
+                  std::string_view type = "text/plain",
+                  std::vector<http::Header> headers = {}) {
+  headers.insert(headers.end(),
+                 {{"content-type", join({type, "; charset=utf-8"})},
+                  {"content-security-policy",
+                   "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; "
+                   "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+                   "require-trusted-types-for 'script'"},
+                  {"cross-origin-resource-policy", "same-origin"},
+                  {"cross-origin-opener-policy", "same-origin"},
+                  {"referrer-policy", "no-referrer"},
+                  {"cache-control", "no-store"}});
+  response.start(status, headers);
+}
+
+void refuse_request(http::Response& response, int status, std::string_view why) {
+  start_answer(response, status);
+  response.write(join({why, "\n"}));
+  response.finish();
+}
 
 // Comparing digests takes a time that says nothing about the token.
 bool is_same_token(std::string_view given, const std::string& token) {
@@ -31,113 +45,42 @@ bool is_same_token(std::string_view given, const std::string& token) {
 
 }  // namespace
 
-// One request and its response.
-class PageServer::Connection final : port::StreamEvents, ApiRelay::Listener {
+// Passes the API's answers to one or more reads on as one response. It ends with the first of them.
+class PageServer::RelayedAnswer final : ApiRelay::Listener {
  public:
-  Connection(PageServer& server, std::unique_ptr<port::Stream> stream)
+  RelayedAnswer(PageServer& server, const std::vector<RelayedRead>& reads, http::Response& response)
       : server_(server),
-        stream_(std::move(stream)) {
-    stream_->listen_to(*this);
+        response_(&response) {
+    ApiRelay::Listener& listener = *this;
+    for (const RelayedRead& read : reads)
+      relays_.emplace_back(*server.session_, read, listener);
   }
-  bool is_waiting() const { return relays_.empty(); }
+  void pause(bool paused) {
+    for (ApiRelay& relay : relays_)
+      relay.pause(paused);
+  }
+  void detach() { response_ = nullptr; }
 
  private:
-  void on_bytes(std::string_view bytes) override;
-  void on_drained() override { pause_relays(false); }
-  void on_closed(std::string_view) override {
-    server_.connections_.remove_if([this](const Connection& each) { return &each == this; });
+  void on_relay_status(int status) override {
+    if (response_ != nullptr && !response_->is_started()) start_answer(*response_, status);
+    if (status == 401) server_.renew_session();
   }
-  void on_relay_status(int status) override;
-  void on_relay_bytes(std::string_view bytes) override;
-  void on_relay_end() override { stream_->finish(); }
-
-  void handle_request();
-  void serve(std::string_view path, std::string_view query);
-  void start(int status, std::string_view type = "text/plain", std::string_view headers = {});
-  void refuse(int status, std::string_view why);
-  void pause_relays(bool paused);
+  void on_relay_bytes(std::string_view bytes) override {
+    if (response_ != nullptr) response_->write(bytes);
+    if (response_ != nullptr && response_->backlog() >= limits::kSendBufferBytesMax) pause(true);
+  }
+  void on_relay_end() override {
+    if (http::Response* response = response_) {
+      server_.on_gone(*response);
+      response->finish();
+    }
+  }
 
   PageServer& server_;
-  const std::unique_ptr<port::Stream> stream_;
-  std::string head_;
-  bool has_started_ = false;
+  http::Response* response_;
   std::list<ApiRelay> relays_;
 };
-
-void PageServer::Connection::on_bytes(std::string_view bytes) {
-  if (has_started_ || !relays_.empty()) return;
-  head_ += bytes;
-  if (head_.size() > kPageRequestBytesMax) return refuse(431, "the request is too large");
-  if (head_.find("\r\n\r\n") != std::string::npos) handle_request();
-}
-
-void PageServer::Connection::handle_request() {
-  const std::vector<std::string_view> lines =
-      split(std::string_view(head_).substr(0, head_.find("\r\n\r\n")), '\n');
-  std::string host;
-  for (const std::string_view line : lines) {
-    if (lower_case(line.substr(0, 5)) == "host:") host += lower_case(trim(line.substr(5)));
-  }
-  // Any other name could be one that a web site has pointed at loopback.
-  if (host != "127.0.0.1:" + server_.port_ && host != "localhost:" + server_.port_)
-    return refuse(403, "invalid Host header");
-  const std::vector<std::string_view> words = split(lines[0], ' ');
-  if (words.size() != 3 || words[0] != "GET" || !words[1].starts_with('/'))
-    return refuse(405, "this page is read-only");
-  std::string_view target = words[1].substr(1);
-  const std::string_view token = target.substr(0, target.find('/'));
-  const bool is_single_use = is_same_token(token, server_.single_use_token_);
-  if (!is_single_use && !is_same_token(token, server_.token_))
-    return refuse(403, "open the address that `coracle ui` has printed");
-  if (is_single_use) server_.single_use_token_.clear();
-  if (is_single_use || token == target) {
-    start(302, "text/plain", join({"location: /", server_.token_, "/\r\n"}));
-    return stream_->finish();
-  }
-  target.remove_prefix(token.size() + 1);
-  const size_t mark = std::min(target.find('?'), target.size());
-  serve(target.substr(0, mark), target.substr(std::min(mark + 1, target.size())));
-}
-
-void PageServer::Connection::serve(std::string_view path, std::string_view query) {
-  if (const PageFile* file = find_page_file(path.empty() ? "index.html" : path)) {
-    start(200, file->type);
-    stream_->send(std::string(file->content));
-    return stream_->finish();
-  }
-  const std::vector<RelayedRead> reads = reads_for_page(path, query);
-  if (reads.empty()) return refuse(404, "not found");
-  ApiRelay::Listener& listener = *this;
-  for (const RelayedRead& read : reads)
-    relays_.emplace_back(*server_.session_, read, listener);
-}
-
-void PageServer::Connection::start(int status, std::string_view type, std::string_view headers) {
-  if (std::exchange(has_started_, true)) return;
-  stream_->send(join({"HTTP/1.1 ", std::to_string(status), " \r\ncontent-type: ", type,
-                      "; charset=utf-8\r\n", headers, kPageHeaders}));
-}
-
-void PageServer::Connection::refuse(int status, std::string_view why) {
-  start(status);
-  stream_->send(join({why, "\n"}));
-  stream_->finish();
-}
-
-void PageServer::Connection::on_relay_status(int status) {
-  start(status);
-  if (status == 401) server_.renew_session();
-}
-
-void PageServer::Connection::on_relay_bytes(std::string_view bytes) {
-  stream_->send(std::string(bytes));
-  if (stream_->queued() > 0) pause_relays(true);
-}
-
-void PageServer::Connection::pause_relays(bool paused) {
-  for (ApiRelay& relay : relays_)
-    relay.pause(paused);
-}
 
 PageServer::PageServer(port_linux::Machine& machine,
                        std::unique_ptr<ApiSession> session,
@@ -145,9 +88,13 @@ PageServer::PageServer(port_linux::Machine& machine,
     : machine_(machine),
       config_(config),
       session_(std::move(session)),
-      token_(new_token()) {}
+      token_(new_token()),
+      budget_(machine.clock()),
+      server_(machine.clock(), budget_, *this) {}
 
-PageServer::~PageServer() = default;
+PageServer::~PageServer() {
+  machine_.clock().cancel_turn_end(*this);
+}
 
 Result<> PageServer::listen(uint16_t port) {
   listener_ = TRY(machine_.network().listen({"127.0.0.1", port}, *this));
@@ -179,12 +126,55 @@ void PageServer::renew_session() {
 }
 
 void PageServer::on_accept(std::unique_ptr<port::Stream> stream) {
-  if (connections_.size() >= kPageConnectionsMax) {
-    const auto oldest = std::ranges::find_if(connections_, &Connection::is_waiting);
-    if (oldest == connections_.end()) return;
-    connections_.erase(oldest);
+  server_.serve_loopback(std::move(stream));
+}
+
+void PageServer::on_request(http::Request&& request, http::Response& response) {
+  // Any other name could be one that a web site has pointed at loopback.
+  const std::string host = lower_case(request.header("host"));
+  if (host != "127.0.0.1:" + port_ && host != "localhost:" + port_)
+    return refuse_request(response, 403, "invalid Host header");
+  if (request.method != "GET") return refuse_request(response, 405, "this page is read-only");
+  const std::string_view target = std::string_view(request.path).substr(1);
+  const std::string_view token = target.substr(0, target.find('/'));
+  const bool is_single_use = is_same_token(token, single_use_token_);
+  if (!is_single_use && !is_same_token(token, token_))
+    return refuse_request(response, 403, "open the address that `coracle ui` has printed");
+  if (const Result<> known = response.vouch(budget::reserved_owner("status-page")); !known)
+    return refuse_request(response, 429, known.error().message);
+  if (is_single_use) single_use_token_.clear();
+  if (!is_single_use && token != target)
+    return serve(target.substr(token.size() + 1), request.query, response);
+  start_answer(response, 302, "text/plain", {{"location", join({"/", token_, "/"})}});
+  response.finish();
+}
+
+void PageServer::serve(std::string_view path, std::string_view query, http::Response& response) {
+  if (const PageFile* file = find_page_file(path.empty() ? "index.html" : path)) {
+    start_answer(response, 200, file->type);
+    response.write(file->content);
+    return response.finish();
   }
-  connections_.emplace_back(*this, std::move(stream));
+  const std::vector<RelayedRead> reads = reads_for_page(path, query);
+  if (reads.empty()) return refuse_request(response, 404, "not found");
+  response.wait_for_slow_reader();  // A browser stops reading for a tab in the background.
+  answers_[&response] = std::make_unique<RelayedAnswer>(*this, reads, response);
+}
+
+void PageServer::on_turn_end() {
+  ended_.clear();
+}
+
+void PageServer::on_drained(http::Response& response) {
+  if (const auto found = answers_.find(&response); found != answers_.end())
+    found->second->pause(false);
+}
+
+void PageServer::on_gone(http::Response& response) {
+  const auto entry = answers_.extract(&response);
+  if (entry.empty()) return;
+  ended_.emplace_back(std::move(entry.mapped()))->detach();
+  machine_.clock().at_turn_end(*this);
 }
 
 }  // namespace coracle::cli

@@ -6,15 +6,18 @@
 //                         opens only six connections
 #pragma once
 
-#include <list>
+#include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
+#include "budget/budget.h"
 #include "cli/remote/api_session.h"
+#include "http/server.h"
 
 namespace coracle::cli {
 
-class PageServer final : port::Acceptor {
+class PageServer final : port::Acceptor, http::Site, port::TurnEnd {
  public:
   PageServer(port_linux::Machine& machine,
              std::unique_ptr<ApiSession> session,
@@ -27,8 +30,13 @@ class PageServer final : port::Acceptor {
   std::string single_use_url();
 
  private:
-  class Connection;
+  class RelayedAnswer;
   void on_accept(std::unique_ptr<port::Stream> stream) override;
+  void on_request(http::Request&& request, http::Response& response) override;
+  void on_drained(http::Response& response) override;
+  void on_gone(http::Response& response) override;
+  void on_turn_end() override;
+  void serve(std::string_view path, std::string_view query, http::Response& response);
   std::string new_token();
   void renew_session();
 
@@ -40,7 +48,10 @@ class PageServer final : port::Acceptor {
   std::string single_use_token_;
   std::string port_;
   std::unique_ptr<port::Listener> listener_;
-  std::list<Connection> connections_;
+  std::map<http::Response*, std::unique_ptr<RelayedAnswer>> answers_;
+  std::vector<std::unique_ptr<RelayedAnswer>> ended_;  // Their relays may be on the stack.
+  budget::Budget budget_;
+  http::Server server_;
 };
 
 }  // namespace coracle::cli

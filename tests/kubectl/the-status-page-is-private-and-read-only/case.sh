@@ -19,10 +19,13 @@ equal "its second use" "$(code_of -L "$(cat "$WORK/opened")")" 403
 equal "no token" "$(code_of "${url%/*/}/")" 403
 equal "a part of the token" "$(code_of "${url%?/}/")" 403
 equal "another host" "$(code_of -H 'Host: example.com' "$url")" 403
-equal "no host" "$(code_of -H 'Host:' "$url")" 403
+equal "no host" "$(code_of -H 'Host:' "$url")" 400
 equal "a write" "$(code_of -X DELETE "${url}get/api/v1/nodes")" 405
-for path in get/api/v1/secrets 'watch?/api/v1/secrets=0' get/api/v1/nodes/../secrets get/api/v1/nodes/x/proxy/pods get/api/v1/nodes/x%3f/proxy/metrics; do
+for path in get/api/v1/secrets 'watch?/api/v1/secrets=0' get/api/v1/nodes/x/proxy/pods get/api/v1/nodes/x%3f/proxy/metrics; do
   equal "$path" "$(code_of "$url$path")" 404
 done
+equal "a path with .." "$(code_of "${url}get/api/v1/nodes/../secrets")" 400
+equal "large cookies of other programs" "$(code_of -H "Cookie: a=$(printf '%030000d' 0)" "$url")" 200
+contains "a watch" "$(curl -sN -m 2 "${url}watch?/api/v1/nodes=0" || true)" '"type":"ADDED"'
 bytes=$(for file in "$TOP"/src/cli/ui/page/*; do curl -fsS "$url${file##*/}"; done | wc -c)
 ((bytes > 10000 && bytes <= 100000)) || fail "the page has $bytes bytes"
