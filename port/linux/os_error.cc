@@ -16,6 +16,7 @@ Error os_error(int errno_value, std::string_view what) {
   if (errno_value == EEXIST) code = Code::kAlreadyExists;
   Error error = fail(code, join({what, ": ", uv_strerror(-errno_value)}));
   if (errno_value == EROFS) return with_reason(std::move(error), kReadOnlyFileSystem);
+  if (errno_value == ENOSPC) return with_reason(std::move(error), kNoSpaceLeft);
   if (errno_value == EIO) return with_reason(std::move(error), kInputOutputError);
   return error;
 }

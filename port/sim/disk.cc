@@ -96,7 +96,7 @@ Error no_such(std::string_view path) {
 Error trouble_error(Trouble trouble, std::string_view what) {
   switch (trouble) {
     case Trouble::kFull:
-      return fail(Code::kIo, join({what, ": no space left on device"}));
+      return with_reason(fail(Code::kIo, join({what, ": no space left on device"})), kNoSpaceLeft);
     case Trouble::kPower:
       return fail(Code::kIo, join({what, ": the power is off"}));
     default:

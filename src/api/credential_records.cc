@@ -3,6 +3,7 @@
 
 #include "api/kind.h"
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "pki/digest.h"
 
 namespace coracle::api {
@@ -56,8 +57,11 @@ Result<> check_node_certificate(const State& state,
     if (expected == kServerIdentity && identity.empty() && record.revocations == 0) return {};
   }
   if (record.revocations > 0)
-    return fail(Code::kUnauthorized, join({"the certificate of node \"", name, kRevokedNodeText,
-                                           "to rejoin, start with --join and a new --token"}));
+    return with_reason(
+        fail(Code::kUnauthorized,
+             join({"the certificate of node \"", name,
+                   "\" was revoked; to rejoin, start with --join and a new --token"})),
+        kNodeRevoked);
   return fail(Code::kUnauthorized, join({"another device has joined as \"", name,
                                          "\"; this one may join again under another name"}));
 }

@@ -54,8 +54,7 @@ inline constexpr std::string_view kServerIdentity = "server";  // no agent certi
 inline constexpr std::string_view kIdentityAnnotation = "coracle.io/identity";
 inline constexpr std::string_view kHardwareAnnotation = "coracle.io/hardware";
 inline constexpr std::string_view kIdentityGroup = "coracle:identity:";
-inline constexpr std::string_view kRevokedNodeText =
-    "\" was revoked; ";  // in the 401 of such a node
+inline constexpr std::string_view kNodeRevoked = "NodeRevoked";  // the reason in such a node's 401
 inline constexpr std::string_view kNodeUser = "system:node:";
 
 // Whether an agent certificate with this common name and these organizations belongs to the device

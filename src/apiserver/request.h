@@ -102,8 +102,9 @@ struct TranslatedEntry {
 };
 
 // A webhook's denial. Its Status reaches the client as it is, which an Error cannot express.
+// The Error that stands for it has this reason.
+inline constexpr std::string_view kWebhookDenial = "WebhookDenial";
 struct Denial {
-  std::string message;  // of the Error that stands for it
   std::string status;
   int code = 0;
 };

@@ -36,6 +36,7 @@
 #include "apiserver/status.h"
 #include "apiserver/watch_response.h"
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/limits.h"
 #include "base/list.h"
 #include "base/log.h"
@@ -251,7 +252,7 @@ void ApiServer::State::HttpExchange::reply(Reply reply) {
 void ApiServer::State::HttpExchange::fail(const Error& why, std::string_view continue_token) {
   if (gone) return state_.end(*this);
   Error error = why;
-  const bool denied = request.denial && request.denial->message == why.message;
+  const bool denied = request.denial && has_reason(why, kWebhookDenial);
   // An unreachable node or Pod must not be waited for eleven times.
   const bool was_relayed = stream && (request.connects() || request.foreign ||
                                       request.subresource == api::Subresource::kLog);

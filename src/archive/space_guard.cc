@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
 
 namespace coracle::node {
 namespace {
@@ -36,14 +37,12 @@ Result<> SpaceGuard::require(uint64_t bytes) {
                                  bytes <= usable ? 0 : bytes + reserve_.bytes - space.available))
     return require(bytes);
   refused_ = true;
-  if (lacks_inodes)
-    return fail(Code::kTooLarge, join({"no space left on the disk: only ",
-                                       std::to_string(space.inodes_free), " inodes are free"}));
-  const uint64_t missing = bytes + reserve_.bytes - space.available;
-  return fail(Code::kTooLarge,
-              join({"no space left on the disk: at least ", human_size(missing),
-                    " more are needed, ", human_size(space.available), " are free, and ",
-                    human_size(reserve_.bytes), " stay reserved for running Pods"}));
+  const std::string shortage =
+      lacks_inodes ? join({"only ", std::to_string(space.inodes_free), " inodes are free"})
+                   : join({"at least ", human_size(bytes + reserve_.bytes - space.available),
+                           " more are needed, ", human_size(space.available), " are free, and ",
+                           human_size(reserve_.bytes), " stay reserved for running Pods"});
+  return with_reason(fail(Code::kTooLarge, "no space left on the disk: " + shortage), kNoSpaceLeft);
 }
 
 Result<> SpaceGuard::charge(uint64_t bytes) {

@@ -14,8 +14,10 @@ namespace coracle {
 
 inline constexpr std::string_view kReadOnlyFileSystem = "ReadOnlyFileSystem";
 inline constexpr std::string_view kInputOutputError = "InputOutputError";
+inline constexpr std::string_view kNoSpaceLeft = "NoSpaceLeft";
 inline constexpr std::string_view kPatchTestFailed = "PatchTestFailed";
 inline constexpr std::string_view kLogDamaged = "LogDamaged";
+inline constexpr std::string_view kStorePointerDamaged = "StorePointerDamaged";  // store/current
 inline constexpr std::string_view kSecretsKeyUnusable = "SecretsKeyUnusable";
 
 inline Error with_reason(Error error, std::string_view reason) {

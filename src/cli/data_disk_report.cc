@@ -12,7 +12,7 @@ Result<> report_data_disk(const Config& config) {
   const port_linux::Finding disk = port_linux::check_writable_without_writing(config.data_dir);
   if (disk.present) return {};
   const std::string text = join({disk.detail, "\nremedy: ", disk.remedy});
-  if (disk.detail.ends_with(port_linux::kDiskHangs)) return fail(Code::kUnavailable, text);
+  if (disk.has_timed_out) return fail(Code::kUnavailable, text);
   (wants_json(config) ? print_error : print)(join({"warning: ", text, "\n\n"}));
   return {};
 }

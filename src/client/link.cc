@@ -8,7 +8,6 @@
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/log.h"
-#include "http/tls/tls_alert.h"
 
 namespace coracle::client {
 
@@ -107,13 +106,13 @@ void Link::on_channel_open() {
 
 void Link::on_channel_closed(std::string_view why) {
   // A server judges the certificate only after the handshake, so that connection never stood.
-  was_rejected_ = why.ends_with(http::kFatalAlert);
+  tls_failure_ = channel_->tls_failure();
   // A server that restarts is back sooner.
   if (!reported_ || failures_ == kWarnAfterRounds * servers_.size())
-    log_line(was_rejected_ || reported_ ? Level::kWarn : Level::kInfo,
+    log_line(was_rejected() || reported_ ? Level::kWarn : Level::kInfo,
              "client: no connection to a server",
              {kv("server", text_of(server_)), kv("error", why)});
-  if (was_rejected_ && was_up_) failures_ = failures_before_open_;
+  if (was_rejected() && was_up_) failures_ = failures_before_open_;
   ++failures_;
   last_error_ = join({text_of(server_), ": ", why});
   reported_ = failures_ >= servers_.size();  // each of them was named

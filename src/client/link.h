@@ -48,7 +48,8 @@ class Link final : http::ChannelEvents, port::Alarm {
   std::string server() const;  // in use, or tried last
   const std::string& last_error() const { return last_error_; }
   // The last connection ended with a TLS alert, as for a certificate outside its dates.
-  bool was_rejected() const { return was_rejected_; }
+  bool was_rejected() const { return tls_failure_ == http::TlsFailure::kRejected; }
+  http::TlsFailure tls_failure() const { return tls_failure_; }  // of the last connection
   // Whether no server could be reached for a while before the present connection.
   bool had_lost_all() const { return had_lost_all_; }
 
@@ -74,7 +75,7 @@ class Link final : http::ChannelEvents, port::Alarm {
   size_t failures_ = 0;                  // since a connection last stood
   size_t failures_before_open_ = 0;
   std::string last_error_;
-  bool was_rejected_ = false;
+  http::TlsFailure tls_failure_ = http::TlsFailure::kOther;
   bool had_lost_all_ = false;
   bool was_up_ = false;    // this channel was open
   bool reported_ = false;  // a loss is logged once, not at every attempt

@@ -102,7 +102,9 @@ void Reflector::on_head(int status, const std::vector<http::Header>&) {
   status_ = status;
   ahead_ = status == 504 && !selection_.is_foreign;
   unauthorized_ = status == 401;
-  if (status == 200) refusal_.clear();
+  if (status != 200) return;
+  refusal_.clear();
+  refusal_reason_.clear();
 }
 
 void Reflector::on_body(std::string_view bytes) {
@@ -241,6 +243,7 @@ void Reflector::take_error(json::Node status) {
     LOG(kWarn, "client: the node's RBAC rules lack a permission",
         kv("error", status["message"].string()));
   refusal_ = status["message"].string();
+  refusal_reason_ = status["details"]["causes"].first()["reason"].string();
   // Every list would say the same.
   if (code == 401 && selection_.kind == &api::kNode)
     LOG(kWarn, "client: authentication failed", kv("error", status["message"].string()));

@@ -81,6 +81,7 @@ class Reflector final : http::ClientEvents {
   const std::string& refusal() const {
     return refusal_;
   }  // the server's last message, if it said no
+  const std::string& refusal_reason() const { return refusal_reason_; }  // of its first cause
   bool is_forbidden() const { return status_ == 403 || (selection_.is_foreign && status_ == 404); }
   bool unauthorized() const { return unauthorized_; }
   bool unavailable() const { return status_ == 503; }  // the server's last answer
@@ -110,6 +111,7 @@ class Reflector final : http::ClientEvents {
   std::string rest_;                     // of a line not yet whole
   std::vector<api::ObjectRef> offered_;  // while a list is under way
   std::string refusal_;
+  std::string refusal_reason_;
   std::string next_page_;  // the continue token
   uint64_t version_ = 0;
   int status_ = 0;

@@ -242,6 +242,7 @@ Connection RemoteClient::connection() const {
   Connection now{link_.server(), channel_ != nullptr, false, {}};
   if (!now.is_up) {
     now.problem = "no connection to a server";
+    now.has_unknown_ca = link_.tls_failure() == http::TlsFailure::kUnknownCa;
     if (!link_.last_error().empty()) now.problem += ": " + link_.last_error();
     return now;
   }
@@ -252,6 +253,7 @@ Connection RemoteClient::connection() const {
       continue;
     now.is_refused = reflector.unauthorized();
     now.problem = reflector.refusal();
+    now.refusal_reason = reflector.refusal_reason();
     if (is_guard(reflector.selection()) && !now.is_refused) {
       now.problem += "; no new Pod starts without the policies";
       if (options_.is_foreign && reflector.is_forbidden())
@@ -275,7 +277,7 @@ void RemoteClient::on_stopped(Reflector& from) {
       read.kind == &api::kPod && !read.name.empty() && from.is_forbidden())
     cache_.deferred_pods().drop({&api::kPod, read.ns, read.name});
   if (from.unauthorized()) on_unauthorized();
-  if (from.unauthorized() && from.refusal().find(api::kRevokedNodeText) != std::string::npos &&
+  if (from.unauthorized() && from.refusal_reason() == api::kNodeRevoked &&
       !std::exchange(is_revoked_, true))
     erase_saved_cache();
   if (is_guard(from.selection()) && from.is_listing() && !from.refusal().empty() &&

@@ -53,6 +53,8 @@ struct Connection {
   bool is_up = false;
   bool is_refused = false;  // with 401
   std::string problem;      // empty if the server is of use
+  std::string refusal_reason = {};
+  bool has_unknown_ca = false;  // The server's certificate is from another cluster.
 };
 
 class RemoteListener {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/log.h"
 #include "cluster/node_identity.h"
 #include "json/tree.h"
@@ -31,11 +32,13 @@ bool is_lost(json::Node node) {
 }
 
 Error copied(std::string_view node) {
-  return fail(Code::kUnauthorized,
-              join({kCopyRefusal, " \"", node,
-                    "\": one data directory is a copy of the other. If that device is gone, this "
-                    "one is admitted in about a minute. To run both, remove agent.json on the copy "
-                    "and run `coracle agent --join SERVER --token TOKEN --node-name NAME` there"}));
+  Error error =
+      fail(Code::kUnauthorized,
+           join({"another device runs with the identity of node \"", node,
+                 "\": one data directory is a copy of the other. If that device is gone, this "
+                 "one is admitted in about a minute. To run both, remove agent.json on the copy "
+                 "and run `coracle agent --join SERVER --token TOKEN --node-name NAME` there"}));
+  return with_reason(std::move(error), kIdentityCopied);
 }
 
 }  // namespace

@@ -24,7 +24,8 @@ namespace coracle::cluster {
 inline constexpr std::string_view kInstanceHeader = "coracle-instance";
 inline constexpr std::string_view kInstanceAnnotation = "coracle.io/instance";
 inline constexpr std::string_view kInstanceAddressAnnotation = "coracle.io/instance-address";
-inline constexpr std::string_view kCopyRefusal = "another device runs with the identity of node";
+inline constexpr std::string_view kIdentityCopied =
+    "IdentityCopied";  // the reason in the 401 of a copy
 
 class InstanceBook final : api::Caller {
  public:

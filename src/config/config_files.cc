@@ -67,10 +67,9 @@ bool is_default_path(std::string_view option, const std::string& path) {
 }  // namespace
 
 // `status` and `stop` are needed most when the configuration is broken.
-Result<> ConfigFiles::tolerate(Result<> outcome, const std::string& path) {
+Result<> ConfigFiles::tolerate(Result<> outcome) {
   if (outcome) return {};
   Error error = std::move(outcome).error();
-  if (!error.message.starts_with(path)) error = std::move(error).with(path);
   if ((command_ & (kStatus | kStop)) == 0) return error;
   config_.skipped.push_back(std::move(error.message));
   return {};
@@ -95,11 +94,12 @@ Result<> ConfigFiles::read_yaml(const std::string& path) {
   if (trim(text).empty()) return {};
   json::Tree tree;
   json::ParseNotes notes;
-  const json::Node root = TRY(tree.parse_yaml_as_text(text, &notes));
+  const json::Node root = TRY(tree.parse_yaml_as_text(text, &notes).with(path));
   if (root.is_null()) return {};
   if (!root.is_object())
-    return fail(Code::kBadRequest,
-                "expected a YAML mapping of option names to values, with a space after the colon");
+    return fail(
+        Code::kBadRequest,
+        path + ": expected a YAML mapping of option names to values, with a space after the colon");
   for (const std::string& key : notes.duplicates)
     config_.warnings.push_back(join({path, ": \"", key, "\" is given twice; the last one counts"}));
   OptionSource source(config_);
@@ -110,20 +110,20 @@ Result<> ConfigFiles::read_yaml(const std::string& path) {
     const Option* option = find_key(path, key);
     if (option == nullptr) continue;
     if (appends) source.keep_earlier(*option);
-    TRY(tolerate(set_from_yaml(source, *option, member), path));
+    TRY(tolerate(set_from_yaml(source, *option, member).with(path)));
   }
   return {};
 }
 
 Result<> ConfigFiles::read_main(const std::string& path) {
   if (!is_default_path("config", path)) TRY(disk_.stat(path));
-  if (disk_.stat(path)) TRY(tolerate(read_yaml(path), path));
+  if (disk_.stat(path)) TRY(tolerate(read_yaml(path)));
   const std::string directory = path + ".d";
   const auto names = disk_.list(directory);
   if (!names) return {};
   for (const std::string& name : *names) {
     const std::string file = join({directory, "/", name});
-    if (name.ends_with(".yaml")) TRY(tolerate(read_yaml(file), file));
+    if (name.ends_with(".yaml")) TRY(tolerate(read_yaml(file)));
     if (name.ends_with(".yml"))
       config_.warnings.push_back(file + " is not read: its name must end with .yaml");
   }
@@ -134,9 +134,9 @@ Result<> ConfigFiles::read_boot(const std::string& path) {
   if (path.empty()) return {};
   // Without its provisioning file, a device that was meant to join creates a cluster.
   if (const Result<port::FileStat> stat = disk_.stat(path)) {
-    if (stat->type != port::FileType::kFile) return tolerate(read_yaml(path), path);
+    if (stat->type != port::FileType::kFile) return tolerate(read_yaml(path));
     const Result<std::string> text = disk_.read_file(path, kConfigBytesMax);
-    if (!text || !is_blank_file(*text)) return tolerate(read_yaml(path), path);
+    if (!text || !is_blank_file(*text)) return tolerate(read_yaml(path));
     config_.skipped.push_back(
         path +
         " is empty, as if it had not been saved; write it again, or remove it to create a cluster");
@@ -153,8 +153,7 @@ Result<> ConfigFiles::read_boot(const std::string& path) {
 Result<> ConfigFiles::read_kernel_command_line(const std::string& path) {
   if (path.empty()) return {};
   const Result<std::string> line = disk_.read_file(path, kConfigBytesMax);
-  if (!line)
-    return is_default_path("kernel-cmdline", path) ? Result<>() : tolerate(line.error(), path);
+  if (!line) return is_default_path("kernel-cmdline", path) ? Result<>() : tolerate(line.error());
   OptionSource source(config_);
   for (const std::string& word : kernel_words(*line)) {
     if (!word.starts_with(kKernelPrefix)) continue;
@@ -168,7 +167,7 @@ Result<> ConfigFiles::read_kernel_command_line(const std::string& path) {
       set = source.set_comma_separated(*option, scalar_value(*option, word.substr(equals + 1)));
     else if (option->type == OptionType::kSwitch)
       set = source.set(*option, "true");
-    TRY(tolerate(std::move(set), path));
+    TRY(tolerate(std::move(set).with(path)));
     if (!has_word("token server-token etcd-s3-secret-key etcd-s3-session-token etcd-s3-proxy", ' ',
                   key))
       continue;

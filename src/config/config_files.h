@@ -28,7 +28,7 @@ class ConfigFiles {
  private:
   Result<> read_yaml(const std::string& path);
   const Option* find_key(const std::string& path, std::string_view key);
-  Result<> tolerate(Result<> outcome, const std::string& path);
+  Result<> tolerate(Result<> outcome);
 
   Config& config_;
   const uint32_t command_;

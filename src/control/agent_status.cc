@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 #include "cluster/agent_identity.h"
-#include "cluster/instance_book.h"
 #include "json/tree.h"
 #include "network/api/vip_annotations.h"
 
@@ -12,14 +11,14 @@ namespace coracle::control {
 namespace {
 
 std::string agent_remedy(const AgentFacts& facts) {
-  if (facts.problem.empty() || facts.problem.starts_with(cluster::kCopyRefusal)) return {};
+  if (facts.problem.empty() || facts.is_copy) return {};
   if (facts.has_foreign_server)
     return "check the kubeconfig's token, the node's RBAC rules and `kubectl get csr,nodes`; Pods "
            "keep running, and this agent keeps trying";
   const std::string rejoin =
       "`coracle agent --join SERVER --token TOKEN` with a new token from `coracle token create`";
   if (facts.is_refused) return "stop this agent and run " + rejoin;
-  if (facts.problem.find("unknown authority") != std::string::npos)
+  if (facts.has_unknown_ca)
     return join({"that server belongs to another cluster; to join it, remove ",
                  cluster::agent_identity_path(facts.data_dir), " and run ", rejoin});
   return "run `coracle status` on a server; Pods keep running, and this agent keeps trying";

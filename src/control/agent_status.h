@@ -19,6 +19,8 @@ struct AgentFacts {
   std::string problem;      // why the server is of no use; empty if it is
   std::string data_dir;
   bool has_foreign_server = false;
+  bool is_copy = false;         // Another device has its identity; `problem` has the remedy.
+  bool has_unknown_ca = false;  // the server's certificate
 };
 
 // JSON: {"agent": {name, server, connected, problem, remedy}, "node": Node, "pods": [Pod]}. The

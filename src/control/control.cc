@@ -2,6 +2,7 @@
 #include "control/control.h"
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/limits.h"
 #include "json/tree.h"
 #include "json/writer.h"
@@ -33,6 +34,8 @@ std::string answer_line(const Result<std::string>& text) {
   out.begin_object();
   out.member("ok", text.has_value());
   out.member("text", text ? std::string_view(*text) : std::string_view(text.error().message));
+  if (!text && !text.error().causes.empty())
+    out.member("reason", std::string_view(text.error().causes.front().reason));
   out.end_object();
   return line + "\n";
 }
@@ -197,7 +200,9 @@ Result<std::string> ask_daemon(port_linux::Machine& machine,
   const json::Node answer = TRY(tree.parse(std::string_view(question.line).substr(0, end)));
   std::string text(answer["text"].string());
   if (answer["ok"].boolean()) return text;
-  return fail(text == kUnknownToAgent ? Code::kMethodNotAllowed : Code::kUnavailable, text);
+  const std::string_view reason = answer["reason"].string();
+  Error error = fail(reason == kNotAServer ? Code::kMethodNotAllowed : Code::kUnavailable, text);
+  return reason.empty() ? error : with_reason(std::move(error), reason);
 }
 
 }  // namespace coracle::control

@@ -22,10 +22,8 @@ std::string control_path(const std::string& run_dir);
 
 // As the first word, asks for the text of a listing to be a JSON document.
 inline constexpr std::string_view kJsonPrefix = "json";
-// How an agent rejects a request that it does not know. The commands of release 0.2.0 compare this
-// text.
-inline constexpr std::string_view kUnknownToAgent =
-    "an agent runs on this machine; ask on one of the servers";
+// The reason with which an agent rejects a request that it does not know.
+inline constexpr std::string_view kNotAServer = "NotAServer";
 
 // Whether `words` ask for the JSON form of `listing`, such as "member list".
 bool asks_for_json(const std::vector<std::string>& words, std::string_view listing);
@@ -82,8 +80,8 @@ class ControlServer final : public ControlReplies, port::Acceptor {
   uint64_t next_token_ = 1;
 };
 
-// Asks the daemon and waits. kNotFound: no daemon is listening. kMethodNotAllowed: the daemon does
-// not know the request.
+// Asks the daemon and waits. kNotFound: no daemon is listening. kMethodNotAllowed: an agent does
+// not know the request. An error keeps the first reason of the daemon's.
 Result<std::string> ask_daemon(port_linux::Machine& machine,
                                const std::string& path,
                                const std::vector<std::string>& words,

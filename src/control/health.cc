@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "json/tree.h"
 
 namespace coracle::control {
@@ -19,7 +20,11 @@ Result<> check_member_health(store::Store& store) {
   if (standing.damaged) return fail(Code::kUnavailable, "this server's store is damaged");
   if (standing.failed || standing.stalled)
     return fail(Code::kUnavailable, "this server cannot write to its store");
-  if (store.figures().read_only) return fail(Code::kUnavailable, std::string(kStoreDiskIsFull));
+  if (store.figures().read_only)
+    return with_reason(
+        fail(Code::kUnavailable,
+             "this server cannot write to its store: its data disk is full; free space there"),
+        kStoreDiskIsFull);
   if (standing.leader == raft::kNobody)
     return fail(Code::kUnavailable, "this server has no quorum");
   if (!store.may_serve_cached())

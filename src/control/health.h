@@ -13,8 +13,7 @@
 namespace coracle::control {
 
 inline constexpr std::string_view kHealthCommand = "health";
-inline constexpr std::string_view kStoreDiskIsFull =
-    "this server cannot write to its store: its data disk is full; free space there";
+inline constexpr std::string_view kStoreDiskIsFull = "StoreDiskIsFull";  // an error's reason
 
 std::string read_boot_id(port::Disk& disk);  // empty if the kernel has none
 

@@ -34,6 +34,7 @@ class Channel::State final : SecureEvents, port::Alarm {
   void forget(ClientEvents& events);
   bool open() const { return open_ && !over_; }
   port::Endpoint peer() const { return stream_.peer(); }
+  TlsFailure tls_failure() const { return stream_.tls().failure(); }
   void lose(std::string_view why);
 
  private:
@@ -196,6 +197,9 @@ void Channel::forget(ClientEvents& events) {
 }
 bool Channel::open() const {
   return state_->open();
+}
+TlsFailure Channel::tls_failure() const {
+  return state_->tls_failure();
 }
 port::Endpoint Channel::peer() const {
   return state_->peer();

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "http/client.h"
+#include "http/tls/tls_failure.h"
 
 namespace coracle::http {
 
@@ -42,6 +43,7 @@ class Channel final {
   size_t backlog(const DuplexEvents& events) const;
   void ping_after(Duration quiet);  // without any answer outstanding; 8 s unless set
   bool open() const;
+  TlsFailure tls_failure() const;    // once it has closed
   port::Endpoint peer() const;       // while open: the address that the server's name has led to
   void close(std::string_view why);  // as if it had been lost; not from inside an event
 

@@ -153,7 +153,7 @@ Item* Scanner::object() {
       marks |= mark;
       skip_space();
       if (*at_ == '}') break;
-      if (*at_ != ',') return refuse("expected ',' or '}'");
+      if (*at_ != ',') return refuse_unexpected("expected ',' or '}'");
     }
   }
   at_++;
@@ -163,13 +163,13 @@ Item* Scanner::object() {
 }
 
 Item* Scanner::member(Item* object) {
-  if (*at_ != '"') return refuse("expected a key in double quotes");
+  if (*at_ != '"') return refuse_unexpected("expected a key in double quotes");
   char* name = nullptr;
   uint32_t size = 0;
   if (!text(name, size)) return nullptr;
   if (saw_nul_) return refuse("NUL in a key");
   skip_space();
-  if (*at_ != ':') return refuse("expected ':'");
+  if (*at_ != ':') return refuse_unexpected("expected ':'");
   at_++;
   skip_space();
   trail_.at({name, size});
@@ -191,7 +191,7 @@ Item* Scanner::array() {
       link_last(array, child);
       skip_space();
       if (*at_ == ']') break;
-      if (*at_ != ',') return refuse("expected ',' or ']'");
+      if (*at_ != ',') return refuse_unexpected("expected ',' or ']'");
     }
   }
   at_++;
@@ -202,7 +202,7 @@ Item* Scanner::array() {
 Item* Scanner::literal(std::string_view word, Type type) {
   const auto left = static_cast<size_t>(end_ - at_);
   if (left < word.size() || std::memcmp(at_, word.data(), word.size()) != 0) {
-    return refuse("expected a value");
+    return refuse_unexpected("expected a value");
   }
   at_ += word.size();
   return new_item(arena_, type);
@@ -212,7 +212,7 @@ Item* Scanner::number() {
   const char* begin = at_;
   const bool negative = *at_ == '-';
   if (negative) at_++;
-  if (!is_digit(*at_)) return refuse(negative ? "expected a digit" : "expected a value");
+  if (!is_digit(*at_)) return refuse_unexpected(negative ? "expected a digit" : "expected a value");
   const char* digits = at_;
   uint64_t whole = 0;
   while (is_digit(*at_)) {
@@ -228,14 +228,14 @@ Item* Scanner::number() {
     return new_number(arena_, negative && whole != 0 ? -exact : exact);
   }
   if (*at_ == '.') {
-    if (!is_digit(*++at_)) return refuse("expected a digit after '.'");
+    if (!is_digit(*++at_)) return refuse_unexpected("expected a digit after '.'");
     while (is_digit(*at_))
       at_++;
   }
   if (*at_ == 'e' || *at_ == 'E') {
     at_++;
     if (*at_ == '+' || *at_ == '-') at_++;
-    if (!is_digit(*at_)) return refuse("expected a digit in the exponent");
+    if (!is_digit(*at_)) return refuse_unexpected("expected a digit in the exponent");
     while (is_digit(*at_))
       at_++;
   }
@@ -350,7 +350,7 @@ bool Scanner::code_unit(uint32_t& unit) {
     } else if (lower >= 'a' && lower <= 'f') {
       unit = unit * 16 + static_cast<uint32_t>(lower - 'a' + 10);
     } else {
-      return refuse("expected four hexadecimal digits") != nullptr;
+      return refuse_unexpected("expected four hexadecimal digits") != nullptr;
     }
   }
   return true;
@@ -363,9 +363,12 @@ inline void Scanner::skip_space() {
 }
 
 std::nullptr_t Scanner::refuse(const char* why) {
-  const bool cut = at_ == end_ && std::string_view(why).starts_with("expected");
-  if (why_ == nullptr) why_ = cut ? "unexpected end of document" : why;
+  if (why_ == nullptr) why_ = why;
   return nullptr;
+}
+
+std::nullptr_t Scanner::refuse_unexpected(const char* expectation) {
+  return refuse(at_ == end_ ? "unexpected end of document" : expectation);
 }
 
 Error Scanner::error() const {

@@ -69,6 +69,7 @@ class Scanner {
   bool enter(const Item* container);
   void skip_space();
   std::nullptr_t refuse(const char* why);
+  std::nullptr_t refuse_unexpected(const char* expectation);
   [[gnu::cold]] Error error() const;
 
   Arena& arena_;

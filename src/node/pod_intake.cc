@@ -149,7 +149,8 @@ void PodIntake::reject_unfit(const api::Object& pod, json::Node root, PodRecord&
   if (refused.message.empty()) return;
   record.failed = true;
   record.reason = refused.reason;
-  record.message = join({kRejectedPrefix, refused.message});
+  record.is_rejected = true;
+  record.message = "Pod was rejected: " + refused.message;
   node_.events.warning(pod, record.reason, refused.message);
 }
 

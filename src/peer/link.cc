@@ -283,6 +283,7 @@ void Link::retire(std::string_view why) {
 }
 
 void Link::on_ended(std::string_view why) {
+  tls_failure_ = stream_->tls().failure();
   retire(why);
 }
 

@@ -93,8 +93,9 @@ class Link final : private http::SecureEvents,
   const Hello& hello() const { return hello_; }    // of the other side
   const port::Endpoint& address() const { return address_; }
   const std::string& why() const { return why_; }  // it ended
-  bool in_peace() const { return in_peace_; }      // nobody need be told
-  bool was_refused() const { return refused_; }    // by the other side or by us, for good reason
+  http::TlsFailure tls_failure() const { return tls_failure_; }
+  bool in_peace() const { return in_peace_; }    // nobody need be told
+  bool was_refused() const { return refused_; }  // by the other side or by us, for good reason
   Mono opened() const { return opened_; }
   Mono heard() const { return heard_; }
   Mono held() const { return held_; }
@@ -143,6 +144,7 @@ class Link final : private http::SecureEvents,
   Outbox outbox_;
   Hello hello_;
   std::string why_;
+  http::TlsFailure tls_failure_ = http::TlsFailure::kOther;
   Phase phase_ = Phase::kConnecting;
   Mono opened_;
   Mono heard_;

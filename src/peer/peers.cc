@@ -363,8 +363,9 @@ void Peers::say_lost(Remote& from, const Link& link) {
   if (store::is_former_member(from.id()) && !link.was_refused()) return;
   if (link.in_peace() || !from.news.is_new(link.why(), clock_.now())) return;
   // A member that starts or restarts is no problem; one that stays away has a metric and an alert.
-  const std::string why = with_remedy(link.why());
-  log_line(link.was_refused() || why != link.why() ? Level::kWarn : Level::kInfo,
+  const std::string why = with_remedy(link.why(), link.tls_failure());
+  log_line(link.was_refused() || link.tls_failure() != http::TlsFailure::kOther ? Level::kWarn
+                                                                                : Level::kInfo,
            link.opened() != Mono() ? "peer: connection lost" : "peer: cannot connect",
            {kv("member", from.id()), kv("address", link.address().host), kv("error", why)});
 }
@@ -376,7 +377,8 @@ void Peers::say_refused(const Link& link) {
   if (!refusals_.is_new(link.address().host + link.why(), clock_.now())) return;
   log_unreported("peer: refused a connection",
                  {kv("address", link.address().host), kv("member", link.member()),
-                  kv("error", with_remedy(link.why())), kv("suppressed", refusals_.take_unsaid())});
+                  kv("error", with_remedy(link.why(), link.tls_failure())),
+                  kv("suppressed", refusals_.take_unsaid())});
 }
 
 void Peers::tell_store(Link& gone) {

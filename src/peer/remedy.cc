@@ -4,30 +4,21 @@
 #include "base/bytes.h"
 
 namespace coracle::peer {
-namespace {
 
-struct Remedy {
-  std::string_view sign;  // in mbedTLS's words
-  std::string_view remedy;
-};
-
-constexpr Remedy kRemedies[] = {
-    {"signed by an unknown authority",
-     "the peer's certificate is from another cluster: empty its data directory and join it with a "
-     "token of this one"},
-    {"the certificate expired", "check the clocks, or join the peer again with a token"},
-    {"is valid only from", "the peer's certificate is not valid yet: check the clocks"},
-    {"sent no certificate", "the peer is not a member of a cluster"},
-    {"sent a fatal alert",
-     "the peer does not accept this member's certificate: see its log; if it is a member of "
-     "another cluster, join it with a token of this one"},
-};
-
-}  // namespace
-
-std::string with_remedy(std::string_view why) {
-  for (const Remedy& each : kRemedies) {
-    if (why.find(each.sign) != std::string_view::npos) return join({why, ": ", each.remedy});
+std::string with_remedy(std::string_view why, http::TlsFailure failure) {
+  switch (failure) {
+    case http::TlsFailure::kUnknownCa:
+      return join({why,
+                   ": the peer's certificate is from another cluster: empty its data directory and "
+                   "join it with a token of this one"});
+    case http::TlsFailure::kNoCertificate:
+      return join({why, ": the peer is not a member of a cluster"});
+    case http::TlsFailure::kRejected:
+      return join({why,
+                   ": the peer does not accept this member's certificate: see its log; if it is a "
+                   "member of another cluster, join it with a token of this one"});
+    case http::TlsFailure::kOther:
+      break;
   }
   return std::string(why);
 }

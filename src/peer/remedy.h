@@ -5,12 +5,13 @@
 #include <string>
 #include <string_view>
 
+#include "http/tls/tls_failure.h"
 #include "raft/node_set.h"
 
 namespace coracle::peer {
 
 // What TLS complains about, followed by what helps; anything else as it is.
-std::string with_remedy(std::string_view why);
+std::string with_remedy(std::string_view why, http::TlsFailure failure);
 
 std::string copied(raft::NodeId member);   // to one of two devices with one identity
 std::string removal(raft::NodeId member);  // to a member that was removed

@@ -18,7 +18,7 @@
 namespace coracle::port_linux {
 namespace {
 
-constexpr int kDiskTimeoutMs = 10'000;  // as kDiskHangs says
+constexpr int kDiskTimeoutMs = 10'000;
 constexpr const char* kFailingDiskRemedy =
     "look for disk errors with `dmesg`; reboot to check the file system, and replace a failing "
     "card";
@@ -66,8 +66,11 @@ Outcome probe_without_writing(const std::string& directory, const char*) {
 Finding try_data_disk(Probe probe, const std::string& directory) {
   probe.timeout_ms = kDiskTimeoutMs;
   Outcome outcome = run_in_child(probe, directory);
-  if (outcome.timed_out) outcome = {false, join({directory, kDiskHangs}), kFailingDiskRemedy};
-  return {"writable data-dir", "", true, outcome.present, outcome.detail, outcome.remedy};
+  const bool hangs = outcome.timed_out;
+  if (hangs)
+    outcome = {false, directory + " is on a disk that hangs: no response for 10 s",
+               kFailingDiskRemedy};
+  return {"writable data-dir", "", true, outcome.present, outcome.detail, outcome.remedy, hangs};
 }
 
 }  // namespace

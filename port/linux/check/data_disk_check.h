@@ -9,8 +9,6 @@
 
 namespace coracle::port_linux {
 
-inline constexpr std::string_view kDiskHangs = " is on a disk that hangs: no response for 10 s";
-
 // `directory` exists: the data directory, or the nearest one above it.
 Finding check_writable(const std::string& directory);
 Finding check_persistent(const std::string& directory);

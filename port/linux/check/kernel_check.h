@@ -17,6 +17,7 @@ struct Finding {
   bool present;
   std::string detail;  // why it counts as missing, and what is lost without it
   std::string remedy;  // if missing
+  bool has_timed_out = false;
 };
 
 inline constexpr std::string_view kOverlayOnDataDir = "overlay on data-dir";

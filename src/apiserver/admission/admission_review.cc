@@ -7,6 +7,7 @@
 #include "api/schema/processing.h"
 #include "apiserver/rest/deletion.h"
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "client/answer.h"
 #include "http/message.h"
 #include "json/writer.h"
@@ -212,9 +213,9 @@ Error denial(Request& request, std::string_view webhook, json::Node status) {
   for (const char* name : {"reason", "details"})
     passed.set(name, status[name]);
   passed.set("code", code);
-  if (api::check_fields(*api::find_body_message("v1", "Status"), passed))
-    request.denial = Denial{error.message, json::write(passed), code};
-  return error;
+  if (!api::check_fields(*api::find_body_message("v1", "Status"), passed)) return error;
+  request.denial = Denial{json::write(passed), code};
+  return with_reason(std::move(error), kWebhookDenial);
 }
 
 }  // namespace coracle::apiserver

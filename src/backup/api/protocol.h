@@ -17,6 +17,9 @@ namespace coracle::backup {
 inline constexpr std::string_view kBackupRequest = "backup";
 inline constexpr std::string_view kArchiveRequest = "archive";
 inline constexpr std::string_view kExportErrorRequest = "export-error";
+// The reason of each error in a step of a backup. A 404 without it is from a node that has no such
+// request.
+inline constexpr std::string_view kBackupFailed = "BackupFailed";
 inline constexpr std::string_view kMountDepthRequest = "mount-depth";
 
 enum class Step : uint8_t {

@@ -79,7 +79,7 @@ void NodeLink::on_end() {
     return;
   }
   Error error = client::read_error(status_, body_);
-  if (error.message == "path not found")
+  if (status_ == 404 && !has_reason(error, kBackupFailed))
     error.message = join({"node ", node_, " cannot take this kind of backup; upgrade it"});
   reply_ = std::move(error);
 }

@@ -6,6 +6,7 @@
 #include "archive/ancestors.h"
 #include "backup/api/claim_settings.h"
 #include "backup/api/mounts.h"
+#include "base/error_reason.h"
 #include "base/log.h"
 #include "cluster/status_answer.h"
 #include "http/syntax.h"
@@ -49,7 +50,7 @@ bool NodeHandler::takes(std::string_view path) const {
 
 void NodeHandler::on_request(http::Request&& request, http::Response& response) {
   if (const Result<> begun = route(request, response); !begun)
-    cluster::answer_status(response, begun.error());
+    cluster::answer_status(response, with_reason(begun.error(), kBackupFailed));
 }
 
 Result<> NodeHandler::route(const http::Request& request, http::Response& response) {
@@ -105,7 +106,7 @@ void NodeHandler::HttpReply::on_reply(Result<std::string>&& reply) {
   if (reply)
     to.answer(200, "application/octet-stream", *reply);
   else
-    cluster::answer_status(to, reply.error());
+    cluster::answer_status(to, with_reason(reply.error(), kBackupFailed));
 }
 
 // One server at a time writes backups, and one after another. So a new session replaces the others.

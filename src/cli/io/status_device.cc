@@ -2,6 +2,7 @@
 #include "cli/io/status_device.h"
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "cli/io/command_io.h"
 #include "cli/io/printable.h"
 #include "cluster/foreign/kubelet_credentials.h"
@@ -65,14 +66,14 @@ std::string daemon_warning(port_linux::Machine& machine, const Config& config) {
   if (std::string saved = saved_warning(machine.disk(), config); !saved.empty()) return saved;
   const Result<std::string> health = control::ask_daemon(
       machine, control::control_path(config.run_dir), {std::string(control::kHealthCommand)});
-  const bool is_full = !health && health.error().message == control::kStoreDiskIsFull;
+  const bool is_full = !health && has_reason(health.error(), control::kStoreDiskIsFull);
   return is_full ? health.error().message : std::string();
 }
 
 Result<> check_store_is_writable(port::Disk& disk, const Config& config) {
-  const std::string warning = saved_warning(disk, config);
-  if (!warning.starts_with(cluster::kStoreIsUnwritable)) return {};
-  return fail(Code::kUnavailable, warning);
+  const auto status = cluster::read_daemon_status(disk, config.run_dir);
+  if (!status || !status->is_store_unwritable) return {};
+  return fail(Code::kUnavailable, status->message);
 }
 
 std::string node_problems(json::Node node) {

@@ -19,7 +19,8 @@ namespace {
 // The store's errors say what is wrong, but not always in which file.
 std::string with_file_name(const Config& config, const Error& damage) {
   const std::string directory = config.data_dir + "/store";
-  if (contains(damage.message, config.data_dir + "/")) return damage.message;
+  if (has_reason(damage, kSecretsKeyUnusable) || has_reason(damage, kStorePointerDamaged))
+    return damage.message;
   if (has_reason(damage, kLogDamaged)) return join({directory, "/log: ", damage.message});
   return join({directory, "/state.db (or state.2.db, or their -wal file): ", damage.message});
 }

@@ -10,13 +10,16 @@ namespace {
 constexpr const char* kDaemonStatusFile = "/daemon-status";
 constexpr std::string_view kFailedLine = "failed\n";
 constexpr std::string_view kWaitingLine = "waiting\n";
+constexpr std::string_view kUnwritableLine = "store-unwritable\n";
 
 }  // namespace
 
 void write_daemon_status(port::Disk& disk, const std::string& run_dir, const DaemonStatus& status) {
   const std::string path = run_dir + kDaemonStatusFile;
-  const std::string text =
-      join({status.has_failed ? kFailedLine : kWaitingLine, status.message, "\n"});
+  const std::string text = join({status.has_failed            ? kFailedLine
+                                 : status.is_store_unwritable ? kUnwritableLine
+                                                              : kWaitingLine,
+                                 status.message, "\n"});
   const Result<std::string> present = disk.read_file(path);
   if (present && *present == text) return;
   if (!disk.stat(run_dir) && !disk.make_directories(run_dir, 0755)) return;
@@ -32,7 +35,8 @@ std::optional<DaemonStatus> read_daemon_status(port::Disk& disk, const std::stri
   const Result<std::string> text = disk.read_file(run_dir + kDaemonStatusFile);
   if (!text) return std::nullopt;
   const std::string_view message = std::string_view(*text).substr(text->find('\n') + 1);
-  return DaemonStatus{text->starts_with(kFailedLine), std::string(trim(message))};
+  return DaemonStatus{text->starts_with(kFailedLine), std::string(trim(message)),
+                      text->starts_with(kUnwritableLine)};
 }
 
 }  // namespace coracle::cluster

@@ -14,10 +14,8 @@ namespace coracle::cluster {
 struct DaemonStatus {
   bool has_failed = false;  // otherwise it waits
   std::string message;
+  bool is_store_unwritable = false;  // The server runs, but its store is out of use.
 };
-
-// How the message of a running server begins whose store is out of use.
-inline constexpr std::string_view kStoreIsUnwritable = "this server cannot write its store";
 
 // A failure is ignored: the message is in the log as well.
 void write_daemon_status(port::Disk& disk, const std::string& run_dir, const DaemonStatus& status);

@@ -158,7 +158,7 @@ JobRun::Match JobRun::match_policy(const Parsed& pod) const {
   Match match;
   if (pod.node["status"]["phase"].string() != "Failed") return match;
   for (const json::Node rule : spec()["podFailurePolicy"]["rules"]) {
-    if (rule_matches(rule, pod.node, match.why)) {
+    if (rule_matches(rule, pod.node, match)) {
       match.action = rule["action"].string();
       return match;
     }
@@ -168,21 +168,19 @@ JobRun::Match JobRun::match_policy(const Parsed& pod) const {
 }
 
 JobRun::Verdict JobRun::fail_by(const Match& match, const Parsed& pod) {
-  const std::string about = join({"pod ", pod.ref->ns(), "/", pod.ref->name()});
-  const bool exited = match.why.starts_with("Container");
-  const size_t space = match.why.find(" failed");
+  const std::string subject =
+      match.container.empty() ? "Pod " : join({"Container ", match.container, " for pod "});
   return {false, "PodFailurePolicy",
-          join({exited ? match.why.substr(0, space) + " for " + about + match.why.substr(space)
-                       : "P" + about.substr(1) + " " + match.why,
+          join({subject, pod.ref->ns(), "/", pod.ref->name(), " ", match.why,
                 " matching FailJob rule at index ", std::to_string(match.rule)})};
 }
 
-bool JobRun::rule_matches(json::Node rule, json::Node pod, std::string& why) {
+bool JobRun::rule_matches(json::Node rule, json::Node pod, Match& match) {
   for (const json::Node wanted : rule["onPodConditions"]) {
     const std::string_view type = wanted["type"].string();
     if (find_condition(pod["status"], type)["status"].string() != wanted["status"].string("True"))
       continue;
-    why = join({"has condition ", type});
+    match.why = join({"has condition ", type});
     return true;
   }
   const json::Node codes = rule["onExitCodes"];
@@ -195,8 +193,8 @@ bool JobRun::rule_matches(json::Node rule, json::Node pod, std::string& why) {
       const json::Node ended = container["state"]["terminated"];
       const int64_t code = ended["exitCode"].integer();
       if (!ended || code == 0 || is_listed(codes["values"], code) != in) continue;
-      why = join({"Container ", container["name"].string(), " failed with exit code ",
-                  std::to_string(code)});
+      match.container = container["name"].string();
+      match.why = join({"failed with exit code ", std::to_string(code)});
       return true;
     }
   }

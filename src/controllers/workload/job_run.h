@@ -45,6 +45,7 @@ class JobRun {
   struct Match {  // of podFailurePolicy
     std::string_view action;
     int64_t rule = 0;
+    std::string_view container;  // whose exit code matches; empty if a condition does
     std::string why;
   };
   using Uids = std::set<std::string, std::less<>>;
@@ -77,7 +78,7 @@ class JobRun {
   void hold_failures();
   Match match_policy(const Parsed& pod) const;
   static Verdict fail_by(const Match& match, const Parsed& pod);
-  static bool rule_matches(json::Node rule, json::Node pod, std::string& why);
+  static bool rule_matches(json::Node rule, json::Node pod, Match& match);
   std::optional<Wall> last_success(std::optional<int64_t> index) const;
   Duration rest_after_failure(std::optional<int64_t> index) const;
 

@@ -30,6 +30,17 @@ api::Call create_pod(const Parsed& set, std::string_view name) {
   return create_call(api::kPod, pod);
 }
 
+// Its node has ended it, with a reason, before any container started.
+bool was_rejected(json::Node status) {
+  if (status["phase"].string() != "Failed" || status["reason"].string().empty()) return false;
+  for (const char* list : {"initContainerStatuses", "containerStatuses"}) {
+    for (const json::Node container : status[list]) {
+      if (container["containerID"]) return false;
+    }
+  }
+  return true;
+}
+
 // What a node refused (it is full, or the port is taken) it will refuse again, and it has no flash
 // for thousands of pods. Twice as long after every time; those of one second are one time.
 Duration rest_after_rejection(const Now& now, const std::vector<Parsed>& pods) {
@@ -39,7 +50,7 @@ Duration rest_after_rejection(const Now& now, const std::vector<Parsed>& pods) {
   Duration last = kForgotten;
   for (const Parsed& pod : pods) {
     const json::Node status = pod.node["status"];
-    if (!status["message"].string().starts_with("Pod was rejected")) continue;
+    if (!was_rejected(status)) continue;
     const Duration since = now.ages.since(*pod.ref, status["startTime"]);
     if (since < kForgotten) times.emplace(status["startTime"].string());
     last = std::min(last, since);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/agent/agent_commands.h"
 
+#include "base/error_reason.h"
+#include "cluster/instance_book.h"
 #include "control/agent_status.h"
 #include "control/health.h"
 #include "network/api/added_pod_ranges.h"
@@ -35,7 +37,9 @@ Result<std::string> AgentCommands::answer(const std::vector<std::string>& words)
   if (word == control::kAgentStatusCommand) return status();
   if (is_network_command(words)) return answer_network_command(&node_.local(), words);
   if (word == "clock") return connection_.clock_status();
-  return fail(Code::kBadRequest, std::string(control::kUnknownToAgent));
+  return with_reason(
+      fail(Code::kBadRequest, "an agent runs on this machine; ask on one of the servers"),
+      control::kNotAServer);
 }
 
 Result<std::string> AgentCommands::health() {
@@ -56,9 +60,15 @@ Result<std::string> AgentCommands::health() {
 std::string AgentCommands::status() {
   client::Connection now = connection_.status();
   if (now.problem.empty()) now.problem = missing_pod_range(connection_, state_.layout.node_name);
-  const control::AgentFacts facts{state_.layout.node_name, now.server,  now.is_up,
-                                  now.is_refused,          now.problem, state_.config.data_dir,
-                                  connection_.is_foreign()};
+  const control::AgentFacts facts{state_.layout.node_name,
+                                  now.server,
+                                  now.is_up,
+                                  now.is_refused,
+                                  now.problem,
+                                  state_.config.data_dir,
+                                  connection_.is_foreign(),
+                                  now.refusal_reason == cluster::kIdentityCopied,
+                                  now.has_unknown_ca};
   return control::agent_status(facts, connection_.client().state());
 }
 

@@ -24,10 +24,12 @@ void write_unwritable_status(port::Disk& disk,
                              std::string_view consequence) {
   cluster::write_daemon_status(
       disk, config.run_dir,
-      {false, join({cluster::kStoreIsUnwritable, ": ", problem.reason, ": ", problem.message, ". ",
-                    consequence,
-                    ". Read `dmesg`, then `reboot` to check the file system; replace a failing "
-                    "card"})});
+      {false,
+       join({"this server cannot write its store: ", problem.reason, ": ", problem.message, ". ",
+             consequence,
+             ". Read `dmesg`, then `reboot` to check the file system; replace a failing "
+             "card"}),
+       true});
 }
 
 StoreFailureWatch::StoreFailureWatch(const Parts& parts)

@@ -4,7 +4,6 @@
 #include <mbedtls/oid.h>
 
 #include "base/bytes.h"
-#include "http/tls/tls_alert.h"
 #include "http/tls/tls_mbed.h"
 
 namespace coracle::http {
@@ -32,7 +31,8 @@ constexpr int kUnknownExtension = MBEDTLS_ERR_X509_INVALID_EXTENSIONS;
 std::string describe(int code) {
   if (code == MBEDTLS_ERR_X509_CERT_VERIFY_FAILED) return "certificate verification failed";
   if (code == MBEDTLS_ERR_SSL_NO_CLIENT_CERTIFICATE) return "the client sent no certificate";
-  if (code == MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE) return std::string(kFatalAlert);
+  if (code == MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE)
+    return "the peer sent a fatal alert (it rejected a certificate or the TLS parameters)";
   if (code == MBEDTLS_ERR_SSL_INVALID_RECORD)
     return "invalid TLS record; the peer may not be using TLS";
   if (code == MBEDTLS_ERR_SSL_INVALID_MAC) return "a TLS record failed authentication";

@@ -88,13 +88,20 @@ void TlsSession::Core::fail_with(std::string_view what, int code) {
   error_code = code;
   why = tls_error(what, code).message;
   const uint32_t problems = mbedtls_ssl_get_verify_result(&ssl);
-  if (code == MBEDTLS_ERR_X509_CERT_VERIFY_FAILED && problems != UINT32_MAX)
+  if (code == MBEDTLS_ERR_X509_CERT_VERIFY_FAILED && problems != UINT32_MAX) {
     why = join({what, ": ", verification_failure(problems)});
+    if ((problems & MBEDTLS_X509_BADCERT_MISSING) != 0) failure = TlsFailure::kNoCertificate;
+    if ((problems & MBEDTLS_X509_BADCERT_NOT_TRUSTED) != 0) failure = TlsFailure::kUnknownCa;
+  }
+  if (code == MBEDTLS_ERR_SSL_NO_CLIENT_CERTIFICATE) failure = TlsFailure::kNoCertificate;
+  if (code == MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE) failure = TlsFailure::kRejected;
   if (client == nullptr || code != MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE) return;
   const std::string cause = offered_session != nullptr
                                 ? std::string()  // the next attempt will tell
                                 : explain_server_alert(alert, client->offers_tls13);
-  if (!cause.empty()) why = join({what, ": ", cause});
+  if (cause.empty()) return;
+  why = join({what, ": ", cause});
+  failure = TlsFailure::kOther;  // The peer lacks a feature.
 }
 
 TlsSession::TlsSession(std::shared_ptr<const TlsServerContext> context, Wall now)
@@ -235,6 +242,10 @@ TlsSession::State TlsSession::state() const {
 }
 std::string_view TlsSession::why() const {
   return core_->why;
+}
+
+TlsFailure TlsSession::failure() const {
+  return core_->failure;
 }
 
 std::string TlsSession::explain_failure() const {

@@ -13,6 +13,7 @@
 #include "base/time.h"
 #include "http/message.h"
 #include "http/tls/tls.h"
+#include "http/tls/tls_failure.h"
 
 namespace coracle::http {
 
@@ -56,6 +57,7 @@ class TlsSession {
 
   State state() const;
   std::string_view why() const;  // of kFailed
+  TlsFailure failure() const;
   // The cause of a client's kFailed, worded for an operator.
   std::string explain_failure() const;
   bool chose_http2() const;

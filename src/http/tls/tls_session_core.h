@@ -80,6 +80,7 @@ struct TlsSession::Core {
   uint32_t issuer_problems = 0;                       // of the server's chain above its certificate
   int alert = -1;  // that ended the handshake, if it was readable
   int error_code = 0;
+  TlsFailure failure = TlsFailure::kOther;
   State state = State::kHandshaking;
   std::optional<bool> offers_chacha;  // the client, for TLS 1.3
   bool offers_pss = true;             // client side

@@ -48,7 +48,6 @@ inline constexpr std::string_view kShutdownMessage =
 
 // Of a Pod that had to make room for a critical one.
 inline constexpr std::string_view kPreemptedReason = "Preempting";
-inline constexpr std::string_view kRejectedPrefix = "Pod was rejected: ";  // of the message
 
 struct Termination {
   int exit_code = 0;
@@ -130,6 +129,7 @@ struct PodRecord {
   bool restarts_all = false;  // a restart rule asks for it, and some container may still run
 
   // --- Not kept.
+  bool is_rejected = false;            // by the node's admission
   std::vector<std::string> preempted;  // UIDs of the Pods that must end before this one starts
   ResizeState resize;
   std::optional<Ip> last_ip;  // what its status shows when `ip` is another's again

@@ -234,9 +234,8 @@ StepQueue::Cost PodActor::step() {
 // A rejected Pod has no logs, so the node needs nothing of it once the API shows that it has
 // failed.
 void PodActor::discard_if_rejected(json::Node pod) {
-  if (record_.phase != Phase::kEnded || record_.gone ||
-      !record_.message.starts_with(kRejectedPrefix) || !api::has_ended(pod) ||
-      context_.object->deleting() || is_static_uid(record_.uid))
+  if (record_.phase != Phase::kEnded || record_.gone || !record_.is_rejected ||
+      !api::has_ended(pod) || context_.object->deleting() || is_static_uid(record_.uid))
     return;
   record_.gone = is_discarded_ = true;
 }

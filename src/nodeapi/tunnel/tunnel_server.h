@@ -15,6 +15,7 @@
 namespace coracle::nodeapi {
 
 // A code, as those of port/close_reasons.h: servers of all releases send exactly this.
+// Like those of port/close_reasons.h, this reason for closing a stream is a code.
 inline constexpr std::string_view kNoTunnel = "the node has no connection to a server";
 
 class TunnelServer final : public http::Site,

@@ -27,7 +27,7 @@ Error incomplete_export(VolumeApi& api, const Claim& claim, const Error& error) 
 // A node that lacks this request would send files of different times, and call that a success.
 Result<> check_node_fixes_an_instant(VolumeApi& api, const Claim& claim) {
   const Result<std::string> answer = last_export_error(api, claim);
-  if (answer || !contains(answer.error().message, "path not found")) return {};
+  if (answer || api.session().status() != 404) return {};
   return refused(
       {"node ", claim.node_name(), " cannot export the files as of one instant; upgrade it"});
 }

@@ -112,7 +112,7 @@ Result<> create_claim_like(Claim& claim, json::Node kept) {
   spec.array("accessModes").append(kept["accessMode"].string());
   spec.object("resources").object("requests").set("storage", kept["capacity"].string());
   if (Result<> created = claim.create(spec); !created)
-    return contains(created.error().message, "namespaces \"")
+    return created.error().code == Code::kNotFound
                ? refused({"create the namespace ", claim.ns(), " first"})
                : created;
   print(join({"created claim ", claim.name(), "\n"}));

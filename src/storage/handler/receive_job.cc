@@ -7,6 +7,7 @@
 #include "archive/layer.h"
 #include "base/backoff.h"
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/log.h"
 #include "base/search.h"
 #include "node/disk/mount_table.h"
@@ -153,7 +154,7 @@ class ReceiveJob final : public port::Job {
  private:
   void run() override {
     outcome_ = run_phase();
-    if (!outcome_ && step_->is_replicated && contains(outcome_.error().message, "no space left"))
+    if (!outcome_ && step_->is_replicated && has_reason(outcome_.error(), kNoSpaceLeft))
       outcome_.error().message =
           "the claim has no room for the archive beside its present files; grow it, or delete "
           "those first";

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/log.h"
 #include "port/may_exist.h"
 
@@ -26,9 +27,10 @@ Result<std::string> current_state(const std::string& directory, port::Disk& disk
     name = kStateFiles[first ? 0 : 1];
     TRY(disk.replace_file(pointer, name, 0600));
   } else if (!known) {
-    return fail(Code::kCorrupt, join({pointer, " is damaged"}));
+    return with_reason(fail(Code::kCorrupt, join({pointer, " is damaged"})), kStorePointerDamaged);
   } else if (first != second && !exists(name.c_str())) {
-    return fail(Code::kCorrupt, join({pointer, " names ", name, ", which is missing"}));
+    return with_reason(fail(Code::kCorrupt, join({pointer, " names ", name, ", which is missing"})),
+                       kStorePointerDamaged);
   }
   for (const char* file : kStateFiles) {
     if (name != file) TRY(remove_database(disk, directory + "/" + file));
