@@ -48,7 +48,7 @@ class ScratchFile {
   Result<std::string> read_text(uint64_t offset, size_t bytes) const;
   template <class Value>
   Result<Value> read_value(uint64_t offset) const {
-    Value value;
+    Value value{};
     TRY(read_at(offset, reinterpret_cast<char*>(&value), bytes_of(value).size()));
     return value;
   }

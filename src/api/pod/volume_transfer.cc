@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <span>
 
+#include "api/conditions.h"
 #include "api/pod/claims.h"
 #include "base/bytes.h"
 
