@@ -123,7 +123,7 @@ set(hot_sources
   src/client/cache.cc src/network/node/proxy/service_proxy.cc src/network/node/proxy/slice_index.cc
   src/api/apply/apply.cc src/api/apply/field_set.cc src/api/apply/field_type.cc
   src/base/bytes.cc src/base/packed_set.cc src/base/sort.cc src/json/writer.cc src/store/recent.cc src/api/schema/zero_values.cc src/api/schema/names.cc
-  src/api/protobuf/encoder.cc src/api/protobuf/protobuf.cc src/api/protobuf/wire.cc src/api/kinds/client_rules/client_rules.cc)
+  src/api/protobuf/encoder.cc src/api/protobuf/protobuf.cc src/api/protobuf/wire.cc)
 set_source_files_properties(${hot_sources}
   PROPERTIES COMPILE_OPTIONS $<$<OR:$<CONFIG:Release>,$<BOOL:${CORACLE_SANITIZE}>>:-O2> SKIP_PRECOMPILE_HEADERS ON)
 

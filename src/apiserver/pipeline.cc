@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "api/crd/custom_kinds.h"
-#include "api/kinds/client_rules/client_rules.h"
 #include "api/metadata.h"
 #include "api/monitoring/component_status.h"
 #include "api/schema/errors.h"
@@ -239,7 +238,8 @@ Result<Next> admit_stage(Parts& parts, Exchange& exchange) {
   return Next::kGoOn;
 }
 
-bool has_client_rules(const Request& request) {
+// Controllers, manifests and nodes may copy what an earlier release has accepted.
+bool is_validated_strictly(const Request& request) {
   return !request.http.path.empty() && request.user.node().empty();
 }
 
@@ -248,7 +248,8 @@ Result<Next> default_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   if (!writes_object(request)) return Next::kGoOn;
   const api::Kind& kind = *request.kind;
-  if (has_client_rules(request)) TRY(api::check_empty_choices(kind, request.object, request.old));
+  if (is_validated_strictly(request))
+    TRY(api::validate_empty_choices(kind, request.object, request.old));
   // Defaults that are newer than an object must not keep its finalizers from being removed.
   const bool finalizes =
       request.stored && request.stored->deleting() && changes_only_metadata(request);
@@ -375,7 +376,8 @@ Result<Next> validate_stage(Parts& parts, Exchange& exchange) {
   } else if (!request.reassigns) {
     TRY(api::validate_update(kind, request.object, request.old));
   }
-  if (has_client_rules(request)) TRY(api::check_client_rules(kind, request.object, request.old));
+  if (is_validated_strictly(request))
+    TRY(api::validate_strictly(kind, request.object, request.old));
   warn(request);
   settle_managed(parts, request);
   // Whoever judges the object sees it whole; what the server gives out belongs to no manager.

@@ -34,6 +34,14 @@ Result<> validate_changed(const Kind& kind, json::Node object);  // by ways of i
 Result<> validate_update(const Kind& kind, json::Node object, json::Node old);
 Result<> validate_status_update(const Kind& kind, json::Node object, json::Node old);
 
+// For what API clients write, after one of those: Message::strict_rules, with the same ratcheting.
+// `old` is a null Node for a new object.
+Result<> validate_strictly(const Kind& kind, json::Node object, json::Node old);
+// Likewise before defaults, which replace "": refuses it in optional enumerations and
+// int-or-strings. What is stored does not show whether it was sent so, and the same manifest must
+// apply again. An update may therefore have "" in every type that `old` has.
+Result<> validate_empty_choices(const Kind& kind, json::Node object, json::Node old);
+
 json::MergeSchema merge_schema(const Kind& kind);  // for json::strategic_merge_patch
 
 // metav1.Table parts.

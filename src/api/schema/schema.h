@@ -23,6 +23,7 @@ namespace coracle::api {
 
 struct Message;
 class Errors;
+class Members;
 
 enum class Type : uint8_t {
   kString,
@@ -205,7 +206,13 @@ struct Message {
   Words definition;  // name in upstream's OpenAPI document
   std::span<const Field> fields;
   Words description = {};
+  // Rules that stored objects may break, because an earlier release lacked them. They hold only for
+  // API clients: controllers must still be able to make Pods of a stored template.
+  void (*strict_rules)(const Members& of) = nullptr;
 
+  constexpr Message with_strict_rules(void (*rules)(const Members& of)) const {
+    return {definition, fields, description, rules};
+  }
   const Field* find(std::string_view name) const {
     for (const Field& f : fields) {
       if (f.name == name) return &f;

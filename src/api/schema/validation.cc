@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // validate_*: everything that the schema declares and the hooks of the kind, all errors at once.
 
+#include <set>
+
 #include "api/crd/schema_cache.h"
 #include "api/crd/schema_checks.h"
 #include "api/crd/structural.h"
 #include "api/kinds/checks.h"
 #include "api/kinds/cidr.h"
+#include "api/kinds/members.h"
 #include "api/metadata.h"
 #include "api/pod/list_limits.h"
 #include "api/pod/pod_host_rules.h"
@@ -13,6 +16,7 @@
 #include "api/schema/field_cursor.h"
 #include "api/schema/place.h"
 #include "api/schema/processing.h"
+#include "api/schema/zero_values.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/sort.h"
@@ -195,7 +199,7 @@ void check_custom(const Kind& kind, json::Node object, json::Node old, Errors& e
   if (const json::Node schema = parsed_schema(kind)) validate_custom(schema, object, old, errors);
 }
 
-void check_fields(const Kind& kind, json::Node object, json::Node old, Errors& errors) {
+void check_rules(const Kind& kind, json::Node object, json::Node old, Errors& errors) {
   validate_metadata(kind, object["metadata"], errors);
   SchemaRules(errors).root(*kind.message, object);
   check_depth(object, errors);
@@ -205,6 +209,57 @@ void check_fields(const Kind& kind, json::Node object, json::Node old, Errors& e
   check_ranges_of(kind, object, old, errors);
   check_host_sysctls(kind, object, old, errors);
   if (&kind == &kPod) check_mirror_annotation(object, old, errors);
+}
+
+// Calls visit(message, object, place) for the object and for each one below it.
+template <class Visit>
+void visit_objects(const Message& message, json::Node object, const Place* place, Visit& visit) {
+  visit(message, object, place);
+  FieldCursor fields(message);
+  for (const json::Node child : object) {
+    const Field* field = child.is_object() || child.is_array() ? fields.find(child.key()) : nullptr;
+    if (field == nullptr || field->type != Type::kObject) continue;
+    const Place here = Place::field(place, child.key());
+    if (field->shape == Shape::kOne) {
+      visit_objects(*field->message, child, &here, visit);
+      continue;
+    }
+    size_t index = 0;
+    for (const json::Node each : child) {
+      const Place inner =
+          child.is_array() ? Place::item(&here, index++) : Place::key(&here, each.key());
+      visit_objects(*field->message, each, &inner, visit);
+    }
+  }
+}
+
+void check_strict_rules(const Kind& kind, json::Node root, json::Node, Errors& errors) {
+  auto visit = [&](const Message& message, json::Node object, const Place* place) {
+    if (message.strict_rules != nullptr)
+      message.strict_rules({object, place == nullptr ? std::string() : place->path(), errors});
+  };
+  visit_objects(*kind.message, root, nullptr, visit);
+}
+
+// Appends to `errors` except in the types of `exempt`.
+void find_empty_choices(const Kind& kind,
+                        json::Node root,
+                        const std::set<const Message*>& exempt,
+                        Errors& errors) {
+  auto visit = [&](const Message& message, json::Node object, const Place* place) {
+    for (const json::Node value : object) {
+      if (!value.is_string() || !value.string().empty() || exempt.contains(&message)) continue;
+      const Field* field = message.find(value.key());
+      if (field == nullptr || !refuses_empty_string(message, *field)) continue;
+      const std::string path = Place::field(place, value.key()).path();
+      if (field->values().empty()) {
+        errors.invalid(path, value, "must not be empty; leave the field out for its default");
+      } else {
+        errors.not_supported(path, value, field->values());
+      }
+    }
+  };
+  visit_objects(*kind.message, root, nullptr, visit);
 }
 
 bool has_same_content(json::Node object, json::Node old) {
@@ -218,16 +273,21 @@ bool has_same_content(json::Node object, json::Node old) {
 
 // Validation ratcheting. A stored object may be invalid, because an earlier release or a write to
 // its status accepted it. An update is refused only for the errors that it adds.
-void drop_stored_errors(const Kind& kind, json::Node object, json::Node old, Errors& errors) {
-  if (!errors.is_complete() && !has_same_content(object, old)) return;
+// False: the stored object has too many errors to tell which ones are new.
+bool drop_stored_errors(decltype(check_rules)& check,
+                        const Kind& kind,
+                        json::Node old,
+                        Errors& errors) {
   Errors stored;
-  check_fields(kind, old, old, stored);
+  check(kind, old, old, stored);
   errors.subtract(stored);
+  return stored.is_complete();
 }
 
 void judge(const Kind& kind, json::Node object, json::Node old, Errors& errors) {
-  check_fields(kind, object, old, errors);
-  if (old && !errors.empty()) drop_stored_errors(kind, object, old, errors);
+  check_rules(kind, object, old, errors);
+  if (old && !errors.empty() && (errors.is_complete() || has_same_content(object, old)))
+    drop_stored_errors(check_rules, kind, old, errors);
   // A schema ratchets by itself. Its transition rules say nothing about the stored object alone.
   check_custom(kind, object, old, errors);
   if (&kind == &kCustomResourceDefinition && errors.empty())
@@ -255,6 +315,31 @@ Result<> validate_update(const Kind& kind, json::Node object, json::Node old) {
   Errors errors;
   validate_metadata_update(object.object("metadata"), old["metadata"], errors);
   judge(kind, object, old, errors);
+  return outcome(kind, object, errors);
+}
+
+Result<> validate_strictly(const Kind& kind, json::Node object, json::Node old) {
+  if (kind.is_custom) return {};
+  Errors errors;
+  check_strict_rules(kind, object, old, errors);
+  if (old && !errors.empty() && !drop_stored_errors(check_strict_rules, kind, old, errors))
+    return {};
+  return outcome(kind, object, errors);
+}
+
+Result<> validate_empty_choices(const Kind& kind, json::Node object, json::Node old) {
+  if (kind.is_custom) return {};
+  std::set<const Message*> stored_types;
+  Errors errors;
+  find_empty_choices(kind, object, stored_types, errors);
+  if (old && !errors.empty()) {
+    auto note = [&](const Message& message, json::Node, const Place*) {
+      stored_types.insert(&message);
+    };
+    visit_objects(*kind.message, old, nullptr, note);
+    errors = {};
+    find_empty_choices(kind, object, stored_types, errors);
+  }
   return outcome(kind, object, errors);
 }
 

@@ -9,6 +9,7 @@
 #include "api/kinds/admissionregistration/policy_terms.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -64,12 +65,17 @@ constexpr Field kPolicySpecFields[] = {
 constexpr Message kPolicySpec{"io.k8s.api.admissionregistration.v1.ValidatingAdmissionPolicySpec",
                               kPolicySpecFields};
 
+void check_expression_warning(const Members& of) {
+  of.require("fieldRef|warning");
+}
+
 constexpr Field kWarningFields[] = {
     text("fieldRef", 2).listed().about("Path of the field that holds the expression."),
     text("warning", 3).listed().about("What is wrong with it."),
 };
-constexpr Message kExpressionWarning{"io.k8s.api.admissionregistration.v1.ExpressionWarning",
-                                     kWarningFields};
+constexpr Message kExpressionWarning =
+    Message{"io.k8s.api.admissionregistration.v1.ExpressionWarning", kWarningFields}
+        .with_strict_rules(check_expression_warning);
 constexpr Field kTypeCheckingFields[] = {
     list("expressionWarnings", 1, kExpressionWarning).about("Expressions with type errors."),
 };
@@ -105,8 +111,10 @@ constexpr Field kBindingSpecFields[] = {
         .must(check_actions)
         .about("Deny, Warn, Audit."),
 };
-constexpr Message kBindingSpec{
-    "io.k8s.api.admissionregistration.v1.ValidatingAdmissionPolicyBindingSpec", kBindingSpecFields};
+constexpr Message kBindingSpec =
+    Message{"io.k8s.api.admissionregistration.v1.ValidatingAdmissionPolicyBindingSpec",
+            kBindingSpecFields}
+        .with_strict_rules(check_policy_name);
 constexpr Field kBindingFields[] = {
     kKindField,
     kApiVersionField,

@@ -5,6 +5,7 @@
 #include "api/kinds/admissionregistration/policy_terms.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -58,8 +59,10 @@ constexpr Field kBindingSpecFields[] = {
     object("paramRef", 2, kParamRef).about("Its parameters."),
     object("matchResources", 3, kMatchResources).about("Which of its requests are changed."),
 };
-constexpr Message kBindingSpec{
-    "io.k8s.api.admissionregistration.v1.MutatingAdmissionPolicyBindingSpec", kBindingSpecFields};
+constexpr Message kBindingSpec =
+    Message{"io.k8s.api.admissionregistration.v1.MutatingAdmissionPolicyBindingSpec",
+            kBindingSpecFields}
+        .with_strict_rules(check_policy_name);
 constexpr Field kBindingFields[] = {
     kKindField,
     kApiVersionField,

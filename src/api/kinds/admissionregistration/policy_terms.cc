@@ -2,9 +2,13 @@
 // The texts are those of kubernetes pkg/apis/admissionregistration/validation.
 #include "api/kinds/admissionregistration/policy_terms.h"
 
+#include <algorithm>
+
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
+#include "api/schema/processing.h"
 #include "base/bytes.h"
 
 namespace coracle::api {
@@ -38,6 +42,10 @@ void check_rules(json::Node rules, std::string_view path, Errors& errors) {
   }
 }
 
+void check_named_rule_with_operations(const Members& of) {
+  of.check("resourceNames", check_path_segment);
+}
+
 constexpr Field kRuleFields[] = {
     list_of("resourceNames", 1, Type::kString).about("Only objects of these names."),
     list_of("operations", 1, Type::kString)
@@ -58,8 +66,9 @@ constexpr Field kRuleFields[] = {
         .one_of("*|Cluster|Namespaced")
         .about("Cluster, Namespaced or *."),
 };
-constexpr Message kNamedRule{"io.k8s.api.admissionregistration.v1.NamedRuleWithOperations",
-                             kRuleFields};
+constexpr Message kNamedRule =
+    Message{"io.k8s.api.admissionregistration.v1.NamedRuleWithOperations", kRuleFields}
+        .with_strict_rules(check_named_rule_with_operations);
 
 constexpr Field kMatchFields[] = {
     object("namespaceSelector", 1, kLabelSelector)
@@ -107,6 +116,36 @@ void param_ref_cell(json::Node object, Wall, json::Writer& out) {
                               : join({ns, ns.empty() ? "" : "/", ref["name"].string()}));
 }
 
+void check_group_version(json::Node value, std::string_view path, Errors& errors) {
+  const GroupVersion parts = parse_group_version(value.string());
+  std::string problem = parts.group.empty() ? "" : dns1123_subdomain_problem(parts.group);
+  if (problem.empty()) problem = dns1035_label_problem(parts.version);
+  if (!problem.empty()) errors.invalid(path, value, problem);
+}
+
+void check_param_kind(const Members& of) {
+  of.check("apiVersion", check_group_version);
+  of.check("kind", check_kind_word);
+}
+
+void check_param_ref_strictly(const Members& of) {
+  of.check("name", check_path_segment);
+}
+
+void check_identifier(json::Node value, std::string_view path, Errors& errors) {
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  const auto is_allowed = [&](char c) {
+    return is_digit(c) || c == '_' || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+  };
+  const std::string_view name = value.string();
+  if (name.empty() || is_digit(name.front()) || !std::ranges::all_of(name, is_allowed))
+    errors.invalid(path, value, "must be a valid CEL identifier");
+}
+
+void check_variable(const Members& of) {
+  of.check("name", check_identifier);
+}
+
 }  // namespace
 
 constinit const Column kPolicyBindingColumns[3] = {
@@ -118,13 +157,17 @@ constinit const Column kPolicyBindingColumns[3] = {
 constinit const Message kMatchResources{"io.k8s.api.admissionregistration.v1.MatchResources",
                                         kMatchFields};
 
-constinit const Message kParamKind{"io.k8s.api.admissionregistration.v1.ParamKind",
-                                   kParamKindFields};
+constinit const Message kParamKind =
+    Message{"io.k8s.api.admissionregistration.v1.ParamKind", kParamKindFields}.with_strict_rules(
+        check_param_kind);
 
-constinit const Message kParamRef{"io.k8s.api.admissionregistration.v1.ParamRef", kParamRefFields};
+constinit const Message kParamRef =
+    Message{"io.k8s.api.admissionregistration.v1.ParamRef", kParamRefFields}.with_strict_rules(
+        check_param_ref_strictly);
 
-constinit const Message kPolicyVariable{"io.k8s.api.admissionregistration.v1.Variable",
-                                        kVariableFields};
+constinit const Message kPolicyVariable =
+    Message{"io.k8s.api.admissionregistration.v1.Variable", kVariableFields}.with_strict_rules(
+        check_variable);
 
 void param_kind_cell(json::Node object, Wall, json::Writer& out) {
   const json::Node kind = object["spec"]["paramKind"];

@@ -9,6 +9,7 @@
 #include "api/crd/admission_expressions.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -22,8 +23,9 @@ constexpr Field kServiceFields[] = {
     text("path", 3).about("Path of the request."),
     int32("port", 4).otherwise("443").must(is_port).about("Port of the Service."),
 };
-constexpr Message kServiceReference{"io.k8s.api.admissionregistration.v1.ServiceReference",
-                                    kServiceFields};
+constexpr Message kServiceReference =
+    Message{"io.k8s.api.admissionregistration.v1.ServiceReference", kServiceFields}
+        .with_strict_rules(check_service_reference);
 
 constexpr Field kClientConfigFields[] = {
     object("service", 1, kServiceReference).about("The Service that answers."),

@@ -9,6 +9,7 @@
 #include "api/kinds/admissionregistration/webhook_configuration.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -22,9 +23,10 @@ constexpr Field kServiceReferenceFields[] = {
     text("path", 3),
     int32("port", 4).otherwise("443"),
 };
-constexpr Message kServiceReference{
-    "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.ServiceReference",
-    kServiceReferenceFields};
+constexpr Message kServiceReference =
+    Message{"io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.ServiceReference",
+            kServiceReferenceFields}
+        .with_strict_rules(check_service_reference);
 
 constexpr Field kWebhookClientConfigFields[] = {
     object("service", 1, kServiceReference),
@@ -55,6 +57,21 @@ constexpr Message kCustomResourceConversion{
     "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceConversion",
     kCustomResourceConversionFields};
 
+void check_resource_word(json::Node name, std::string_view path, Errors& errors) {
+  const std::string problem = dns1035_label_problem(name.string());
+  if (!problem.empty()) errors.invalid(path, name, problem);
+}
+
+// The accepted names in a status are empty until there are some.
+void check_definition_names(const Members& names) {
+  for (const std::string_view name : {"plural", "singular", "shortNames", "categories"}) {
+    if (says_something(names[name])) names.check(name, check_resource_word);
+  }
+  for (const std::string_view name : {"kind", "listKind"}) {
+    if (says_something(names[name])) names.check(name, check_kind_word);
+  }
+}
+
 constexpr Field kNamesFields[] = {
     text("plural", 1).listed().about("Name of the resource in URLs."),
     text("singular", 2).about("Name for one object."),
@@ -63,17 +80,25 @@ constexpr Field kNamesFields[] = {
     text("listKind", 5).about("Kind of lists."),
     list_of("categories", 6, Type::kString).about("Groups such as all."),
 };
-constexpr Message kNames{
-    "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionNames",
-    kNamesFields};
+constexpr Message kNames =
+    Message{
+        "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionNames",
+        kNamesFields}
+        .with_strict_rules(check_definition_names);
+
+void check_custom_resource_column_definition(const Members& of) {
+  of.one_of("format", "byte|date|date-time|double|float|int32|int64|password");
+}
 
 constexpr Field kColumnFields[] = {
     text("name", 1).listed(), text("type", 2).listed(),       text("format", 3),
     text("description", 4),   int32("priority", 5).or_zero(), text("jsonPath", 6).listed(),
 };
-constexpr Message kColumn{
-    "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceColumnDefinition",
-    kColumnFields};
+constexpr Message kColumn =
+    Message{
+        "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceColumnDefinition",
+        kColumnFields}
+        .with_strict_rules(check_custom_resource_column_definition);
 
 constexpr Field kValidationFields[] = {
     raw("openAPIV3Schema", 1).about("The schema."),
@@ -87,14 +112,22 @@ constexpr Message kSelectableField{
     "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.SelectableField",
     kSelectableFieldFields};
 
+void check_selector_path(const Members& scale) {
+  const std::string_view path = scale["labelSelectorPath"].string();
+  if (!path.empty() && !path.starts_with(".spec.") && !path.starts_with(".status."))
+    scale.invalid("labelSelectorPath", "should be a json path under either .spec or .status");
+}
+
 constexpr Field kSubresourceScaleFields[] = {
     text("specReplicasPath", 1).listed(),
     text("statusReplicasPath", 2).listed(),
     text("labelSelectorPath", 3),
 };
-constexpr Message kSubresourceScale{
-    "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceSubresourceScale",
-    kSubresourceScaleFields};
+constexpr Message kSubresourceScale =
+    Message{
+        "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceSubresourceScale",
+        kSubresourceScaleFields}
+        .with_strict_rules(check_selector_path);
 
 constexpr Field kSubresourcesFields[] = {
     raw("status", 1).about("If set, /status is served."),
@@ -103,6 +136,34 @@ constexpr Field kSubresourcesFields[] = {
 constexpr Message kSubresources{
     "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceSubresources",
     kSubresourcesFields};
+
+void check_optional_old_self(const Members& schema) {
+  size_t index = 0;
+  for (const json::Node each : schema["x-kubernetes-validations"]) {
+    if (each["optionalOldSelf"] && each["rule"].string().find("oldSelf") == std::string_view::npos)
+      schema.item_of("x-kubernetes-validations", index, each)
+          .invalid("optionalOldSelf", "may not be set if oldSelf is not used in rule");
+    ++index;
+  }
+  for (const json::Node each : schema["properties"])
+    check_optional_old_self(schema.entry_of("properties", each));
+  for (const std::string_view name : {"items", "additionalProperties"}) {
+    if (schema[name].is_object()) check_optional_old_self(schema.below(name));
+  }
+}
+
+void check_definition_version(const Members& version) {
+  if (version["deprecationWarning"] && !version["deprecated"].boolean())
+    version.invalid("deprecationWarning", "can only be set for deprecated versions");
+  const Members root = version.below("schema").below("openAPIV3Schema");
+  check_optional_old_self(root);
+  if (!version["subresources"]["status"]) return;
+  // The status is validated by itself, which these would make impossible.
+  for (const std::string_view name : {"allOf", "anyOf", "oneOf", "not", "enum", "minProperties",
+                                      "maxProperties", "additionalProperties"}) {
+    root.forbid(name, "not allowed at the root of the schema if the status subresource is enabled");
+  }
+}
 
 constexpr Field kVersionFields[] = {
     text("name", 1).listed().about("Name of the version."),
@@ -115,9 +176,11 @@ constexpr Field kVersionFields[] = {
     text("deprecationWarning", 8).about("The warning."),
     list("selectableFields", 9, kSelectableField).about("Fields that selectors may name."),
 };
-constexpr Message kVersion{
-    "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionVersion",
-    kVersionFields};
+constexpr Message kVersion =
+    Message{
+        "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinitionVersion",
+        kVersionFields}
+        .with_strict_rules(check_definition_version);
 
 constexpr Field kSpecFields[] = {
     text("group", 1).required().about("Group of the resource."),

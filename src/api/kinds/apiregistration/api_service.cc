@@ -4,6 +4,7 @@
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -16,8 +17,9 @@ constexpr Field kServiceFields[] = {
     text("name", 2).about("Name of the Service."),
     int32("port", 3).otherwise("443").must(is_port).about("Port of the Service."),
 };
-constexpr Message kServiceReference{
-    "io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.ServiceReference", kServiceFields};
+constexpr Message kServiceReference =
+    Message{"io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.ServiceReference", kServiceFields}
+        .with_strict_rules(check_service_reference);
 
 constexpr Field kSpecFields[] = {
     object("service", 1, kServiceReference)
@@ -32,12 +34,19 @@ constexpr Field kSpecFields[] = {
 constexpr Message kSpec{"io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceSpec",
                         kSpecFields};
 
+void check_api_service_condition(const Members& of) {
+  of.require("status");
+  of.one_of("status", "True|False|Unknown");
+}
+
 constexpr Field kConditionFields[] = {
     text("type", 1).listed(), text("status", 2).listed(), time("lastTransitionTime", 3),
     text("reason", 4),        text("message", 5),
 };
-constexpr Message kCondition{
-    "io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceCondition", kConditionFields};
+constexpr Message kCondition =
+    Message{"io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceCondition",
+            kConditionFields}
+        .with_strict_rules(check_api_service_condition);
 
 constexpr Field kStatusFields[] = {
     list("conditions", 1, kCondition).keyed_by("type").about("Available."),

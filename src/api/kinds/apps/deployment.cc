@@ -4,6 +4,7 @@
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "base/bytes.h"
 
@@ -44,6 +45,10 @@ constexpr Message kDeploymentCondition{
     "io.k8s.api.apps.v1.DeploymentCondition", kDeploymentConditionFields,
     "DeploymentCondition is one aspect of the state of a Deployment."};
 
+void check_deployment_status(const Members& of) {
+  of.check("collisionCount", not_negative);
+}
+
 constexpr Field kDeploymentStatusFields[] = {
     int64("observedGeneration", 1)
         .or_zero()
@@ -64,8 +69,10 @@ constexpr Field kDeploymentStatusFields[] = {
         .about("How often a name hash had to be salted because the ReplicaSet's name was taken."),
     int32("terminatingReplicas", 9).about("Pods that are being deleted."),
 };
-constexpr Message kDeploymentStatus{"io.k8s.api.apps.v1.DeploymentStatus", kDeploymentStatusFields,
-                                    "DeploymentStatus is the current state of a Deployment."};
+constexpr Message kDeploymentStatus =
+    Message{"io.k8s.api.apps.v1.DeploymentStatus", kDeploymentStatusFields,
+            "DeploymentStatus is the current state of a Deployment."}
+        .with_strict_rules(check_deployment_status);
 
 constexpr Field kDeploymentSpecFields[] = {
     int32("replicas", 1).otherwise("1").must(not_negative).about("How many Pods are wanted."),

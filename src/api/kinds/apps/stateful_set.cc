@@ -7,6 +7,7 @@
 #include "api/kinds/checks.h"
 #include "api/kinds/core/claim.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/schema/default_budget.h"
 #include "base/bytes.h"
@@ -48,6 +49,10 @@ constexpr Field kStatefulSetUpdateStrategyFields[] = {
 constexpr Message kStatefulSetUpdateStrategy{"io.k8s.api.apps.v1.StatefulSetUpdateStrategy",
                                              kStatefulSetUpdateStrategyFields};
 
+void check_stateful_set_spec(const Members& of) {
+  if (says_something(of["serviceName"])) of.check("serviceName", check_label_name);
+}
+
 constexpr Field kStatefulSetSpecFields[] = {
     int32("replicas", 1).otherwise("1").must(not_negative).about("How many Pods are wanted."),
     object("selector", 2, kLabelSelector)
@@ -78,8 +83,10 @@ constexpr Field kStatefulSetSpecFields[] = {
         .about("What happens to claims that are no longer needed."),
     object("ordinals", 11, kStatefulSetOrdinals).about("How the Pods are numbered."),
 };
-constexpr Message kStatefulSetSpec{"io.k8s.api.apps.v1.StatefulSetSpec", kStatefulSetSpecFields,
-                                   "StatefulSetSpec is the desired behaviour of a StatefulSet."};
+constexpr Message kStatefulSetSpec =
+    Message{"io.k8s.api.apps.v1.StatefulSetSpec", kStatefulSetSpecFields,
+            "StatefulSetSpec is the desired behaviour of a StatefulSet."}
+        .with_strict_rules(check_stateful_set_spec);
 
 constexpr Message kStatefulSetCondition{"io.k8s.api.apps.v1.StatefulSetCondition",
                                         kWorkloadConditionFields};

@@ -4,6 +4,7 @@
 #include "api/kind.h"
 #include "api/kinds/autoscaling/autoscaler.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 
 namespace coracle::api {
@@ -20,7 +21,9 @@ constexpr Field kSpecFields[] = {
         .must(positive)
         .about("Wanted CPU usage, in percent of what the Pods request."),
 };
-constexpr Message kSpec{"io.k8s.api.autoscaling.v1.HorizontalPodAutoscalerSpec", kSpecFields};
+constexpr Message kSpec =
+    Message{"io.k8s.api.autoscaling.v1.HorizontalPodAutoscalerSpec", kSpecFields}.with_strict_rules(
+        check_scale_target);
 
 constexpr Field kStatusFields[] = {
     int64("observedGeneration", 1).about("Generation of the spec that this status is about."),

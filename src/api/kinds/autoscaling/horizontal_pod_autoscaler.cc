@@ -4,6 +4,7 @@
 #include "api/kinds/autoscaling/autoscaler.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "base/bytes.h"
 
@@ -50,12 +51,17 @@ constexpr Field kMetricValueStatusFields[] = {
 constexpr Message kMetricValueStatus{"io.k8s.api.autoscaling.v2.MetricValueStatus",
                                      kMetricValueStatusFields};
 
+void check_metric_identifier(const Members& of) {
+  of.check("name", check_path_segment);
+}
+
 constexpr Field kMetricIdentifierFields[] = {
     text("name", 1).listed(),
     object("selector", 2, kLabelSelector),
 };
-constexpr Message kMetricIdentifier{"io.k8s.api.autoscaling.v2.MetricIdentifier",
-                                    kMetricIdentifierFields};
+constexpr Message kMetricIdentifier =
+    Message{"io.k8s.api.autoscaling.v2.MetricIdentifier", kMetricIdentifierFields}
+        .with_strict_rules(check_metric_identifier);
 
 constexpr Message kTargetReference{"io.k8s.api.autoscaling.v2.CrossVersionObjectReference",
                                    kTargetReferenceFields};
@@ -84,8 +90,14 @@ constexpr Field kObjectStatusFields[] = {
     object("describedObject", 3, kTargetReference).listed(),
 };
 
-constexpr Message kContainerResourceSource{
-    "io.k8s.api.autoscaling.v2.ContainerResourceMetricSource", kContainerSourceFields};
+void check_container_resource_metric_source(const Members& of) {
+  of.check("container", check_label_name);
+  of.check("name", check_qualified_name);
+}
+
+constexpr Message kContainerResourceSource =
+    Message{"io.k8s.api.autoscaling.v2.ContainerResourceMetricSource", kContainerSourceFields}
+        .with_strict_rules(check_container_resource_metric_source);
 constexpr Message kContainerResourceStatus{
     "io.k8s.api.autoscaling.v2.ContainerResourceMetricStatus", kContainerStatusFields};
 constexpr Message kExternalSource{"io.k8s.api.autoscaling.v2.ExternalMetricSource",
@@ -130,7 +142,9 @@ constexpr Field kSpecFields[] = {
     list("metrics", 4, kMetricSpec).about("What the number of Pods follows; the highest counts."),
     object("behavior", 5, kBehavior).about("How fast the number of Pods may change."),
 };
-constexpr Message kSpec{"io.k8s.api.autoscaling.v2.HorizontalPodAutoscalerSpec", kSpecFields};
+constexpr Message kSpec =
+    Message{"io.k8s.api.autoscaling.v2.HorizontalPodAutoscalerSpec", kSpecFields}.with_strict_rules(
+        check_scale_target);
 
 constexpr Message kAutoscalerCondition{"io.k8s.api.autoscaling.v2.HorizontalPodAutoscalerCondition",
                                        kWorkloadConditionFields};

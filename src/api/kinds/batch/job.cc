@@ -6,6 +6,7 @@
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/schema/processing.h"
 #include "api/selector.h"
@@ -50,6 +51,21 @@ constexpr Field kJobStatusFields[] = {
 };
 constexpr Message kJobStatus{"io.k8s.api.batch.v1.JobStatus", kJobStatusFields};
 
+void check_job_indexes(const Members& job) {
+  const Members status = job.below("status");
+  const json::Node spec = job["spec"];
+  if (status["failedIndexes"] && !spec["backoffLimitPerIndex"])
+    status.invalid("failedIndexes",
+                   "cannot set non-null failedIndexes when backoffLimitPerIndex is null");
+  if (says_something(status["completedIndexes"]) && spec["completionMode"].string() != "Indexed")
+    status.invalid("completedIndexes", "cannot set non-empty completedIndexes when non-indexed");
+  // Without an upper bound: an Indexed Job may be scaled down.
+  for (const std::string_view name : {"completedIndexes", "failedIndexes"}) {
+    if (!count_indexes(status[name].string(), INT32_MAX))
+      status.invalid(name, "must be increasing indexes, such as \"0,2-4\"");
+  }
+}
+
 constexpr Field kJobFields[] = {
     kKindField,
     kApiVersionField,
@@ -57,8 +73,9 @@ constexpr Field kJobFields[] = {
     object("spec", 2, kJobSpec).about("Desired behaviour of the Job."),
     object("status", 3, kJobStatus).about("Current state of the Job."),
 };
-constexpr Message kJobMessage{"io.k8s.api.batch.v1.Job", kJobFields,
-                              "Job runs Pods until enough of them have succeeded."};
+constexpr Message kJobMessage = Message{"io.k8s.api.batch.v1.Job", kJobFields,
+                                        "Job runs Pods until enough of them have succeeded."}
+                                    .with_strict_rules(check_job_indexes);
 
 void status_cell(json::Node job, Wall, json::Writer& out) {
   if (is_condition_true(job["status"], "Complete")) return out.value("Complete");

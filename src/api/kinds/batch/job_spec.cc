@@ -4,6 +4,7 @@
 
 #include "api/kinds/checks.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -14,22 +15,37 @@ namespace {
 constexpr int64_t kIndexedParallelismMax = 100'000;
 constexpr size_t kRulesMax = 20;
 
+void check_pod_failure_policy_on_exit_codes_requirement(const Members& of) {
+  of.require("operator");
+}
+
 constexpr Field kPodFailurePolicyOnExitCodesRequirementFields[] = {
     text("containerName", 1).about("Container that is meant; all if absent."),
     text("operator", 2).listed().one_of("In|NotIn").about("In or NotIn."),
     list_of("values", 3, Type::kInt32).set().listed().about("Exit codes."),
 };
-constexpr Message kPodFailurePolicyOnExitCodesRequirement{
-    "io.k8s.api.batch.v1.PodFailurePolicyOnExitCodesRequirement",
-    kPodFailurePolicyOnExitCodesRequirementFields};
+constexpr Message kPodFailurePolicyOnExitCodesRequirement =
+    Message{"io.k8s.api.batch.v1.PodFailurePolicyOnExitCodesRequirement",
+            kPodFailurePolicyOnExitCodesRequirementFields}
+        .with_strict_rules(check_pod_failure_policy_on_exit_codes_requirement);
+
+void check_pod_failure_policy_on_pod_conditions_pattern(const Members& of) {
+  of.require("type");
+  of.check("type", check_qualified_name);
+}
 
 constexpr Field kPodFailurePolicyOnPodConditionsPatternFields[] = {
     text("type", 1).listed().about("Type of the condition."),
     text("status", 2).otherwise("\"True\"").one_of("False|True|Unknown"),
 };
-constexpr Message kPodFailurePolicyOnPodConditionsPattern{
-    "io.k8s.api.batch.v1.PodFailurePolicyOnPodConditionsPattern",
-    kPodFailurePolicyOnPodConditionsPatternFields};
+constexpr Message kPodFailurePolicyOnPodConditionsPattern =
+    Message{"io.k8s.api.batch.v1.PodFailurePolicyOnPodConditionsPattern",
+            kPodFailurePolicyOnPodConditionsPatternFields}
+        .with_strict_rules(check_pod_failure_policy_on_pod_conditions_pattern);
+
+void check_pod_failure_policy_rule(const Members& of) {
+  of.require("action");
+}
 
 constexpr Field kPodFailurePolicyRuleFields[] = {
     text("action", 1)
@@ -41,8 +57,9 @@ constexpr Field kPodFailurePolicyRuleFields[] = {
     list("onPodConditions", 3, kPodFailurePolicyOnPodConditionsPattern)
         .about("Conditions of the Pod that the rule is for."),
 };
-constexpr Message kPodFailurePolicyRule{"io.k8s.api.batch.v1.PodFailurePolicyRule",
-                                        kPodFailurePolicyRuleFields};
+constexpr Message kPodFailurePolicyRule =
+    Message{"io.k8s.api.batch.v1.PodFailurePolicyRule", kPodFailurePolicyRuleFields}
+        .with_strict_rules(check_pod_failure_policy_rule);
 
 constexpr Field kPodFailurePolicyFields[] = {
     list("rules", 1, kPodFailurePolicyRule)
@@ -193,6 +210,10 @@ void check_indexes(json::Node spec, std::string_view path, Errors& errors) {
                    "must be less than or equal to completions");
 }
 
+void check_job_spec(const Members& of) {
+  of.check("managedBy", check_prefixed_path);
+}
+
 }  // namespace
 
 std::optional<int64_t> count_indexes(std::string_view text, int64_t end) {
@@ -210,8 +231,9 @@ std::optional<int64_t> count_indexes(std::string_view text, int64_t end) {
   return total;
 }
 
-constinit const Message kJobSpec{"io.k8s.api.batch.v1.JobSpec", kJobSpecFields,
-                                 "JobSpec is the desired behaviour of a Job."};
+constinit const Message kJobSpec = Message{"io.k8s.api.batch.v1.JobSpec", kJobSpecFields,
+                                           "JobSpec is the desired behaviour of a Job."}
+                                       .with_strict_rules(check_job_spec);
 
 void default_job_template(json::Node spec) {
   default_pod_template(spec["template"]);

@@ -2,6 +2,7 @@
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "base/bytes.h"
 #include "base/ip.h"
@@ -25,8 +26,9 @@ constexpr Field kEndpointPortFields[] = {
     text("protocol", 3).otherwise("\"TCP\"").one_of("SCTP|TCP|UDP").about("TCP, UDP or SCTP."),
     text("appProtocol", 4).about("Application protocol, as a hint."),
 };
-constexpr Message kEndpointPort{"io.k8s.api.core.v1.EndpointPort", kEndpointPortFields,
-                                "EndpointPort is one port of a subset."};
+constexpr Message kEndpointPort = Message{"io.k8s.api.core.v1.EndpointPort", kEndpointPortFields,
+                                          "EndpointPort is one port of a subset."}
+                                      .with_strict_rules(check_app_protocol);
 
 constexpr Field kEndpointSubsetFields[] = {
     list("addresses", 1, kEndpointAddress).about("Addresses that are ready to serve."),

@@ -2,6 +2,7 @@
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "base/bytes.h"
 
@@ -22,6 +23,10 @@ constexpr Field kEventSourceFields[] = {
 // Of both groups.
 constexpr Message kEventSource{"io.k8s.api.core.v1.EventSource", kEventSourceFields,
                                "EventSource tells where an Event comes from."};
+
+void check_event(const Members& of) {
+  if (of["eventTime"]) of.check("reportingComponent", check_qualified_name);
+}
 
 constexpr Field kEventFields[] = {
     kKindField,
@@ -49,8 +54,9 @@ constexpr Field kEventFields[] = {
         .otherwise("\"\"")
         .about("Which instance of that controller it was."),
 };
-constexpr Message kEventMessage{"io.k8s.api.core.v1.Event", kEventFields,
-                                "Event reports that something happened to an object."};
+constexpr Message kEventMessage = Message{"io.k8s.api.core.v1.Event", kEventFields,
+                                          "Event reports that something happened to an object."}
+                                      .with_strict_rules(check_event);
 
 json::Node first_seen(json::Node event) {
   return event["firstTimestamp"] ? event["firstTimestamp"] : event["eventTime"];

@@ -4,6 +4,7 @@
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/quantity.h"
 #include "api/schema/default_budget.h"
@@ -11,6 +12,15 @@
 
 namespace coracle::api {
 namespace {
+
+void check_limit_item(const Members& limit) {
+  const std::string_view type = limit["type"].string();
+  limit.check("type", check_qualified_name);
+  if (type.find('/') == std::string_view::npos &&
+      !is_one_of(type, "Pod|Container|PersistentVolumeClaim"))
+    limit.invalid("type", "must be a standard limit type or fully qualified");
+  limit.check_keys("max|min|default|defaultRequest|maxLimitRequestRatio");
+}
 
 constexpr Field kLimitRangeItemFields[] = {
     text("type", 1).required().about("Container, Pod or PersistentVolumeClaim."),
@@ -21,7 +31,9 @@ constexpr Field kLimitRangeItemFields[] = {
     map_of("maxLimitRequestRatio", 6, Type::kQuantity)
         .about("How many times a limit may exceed the request."),
 };
-constexpr Message kLimitRangeItem{"io.k8s.api.core.v1.LimitRangeItem", kLimitRangeItemFields};
+constexpr Message kLimitRangeItem =
+    Message{"io.k8s.api.core.v1.LimitRangeItem", kLimitRangeItemFields}.with_strict_rules(
+        check_limit_item);
 
 constexpr Field kLimitRangeSpecFields[] = {
     list("limits", 1, kLimitRangeItem).listed().about("The limits, at most one of a type."),

@@ -2,6 +2,7 @@
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 
 namespace coracle::api {
@@ -37,6 +38,16 @@ constexpr Field kNamespaceSpecFields[] = {
 constexpr Message kNamespaceSpec{"io.k8s.api.core.v1.NamespaceSpec", kNamespaceSpecFields,
                                  "NamespaceSpec is the desired behaviour of a Namespace."};
 
+void check_namespace_phase(const Members& ns) {
+  const Members status = ns.below("status");
+  if (!status["phase"]) return;
+  const bool is_deleted = static_cast<bool>(ns["metadata"]["deletionTimestamp"]);
+  if (status["phase"].string() == (is_deleted ? "Terminating" : "Active")) return;
+  status.invalid("phase", is_deleted
+                              ? "may only be 'Terminating' if `deletionTimestamp` is not empty"
+                              : "may only be 'Active' if `deletionTimestamp` is empty");
+}
+
 constexpr Field kNamespaceFields[] = {
     kKindField,
     kApiVersionField,
@@ -44,9 +55,10 @@ constexpr Field kNamespaceFields[] = {
     object("spec", 2, kNamespaceSpec).about("Desired behaviour of the Namespace."),
     object("status", 3, kNamespaceStatus).about("Current state of the Namespace."),
 };
-constexpr Message kNamespaceMessage{
-    "io.k8s.api.core.v1.Namespace", kNamespaceFields,
-    "Namespace is a scope for names, and for everything that lives in it."};
+constexpr Message kNamespaceMessage =
+    Message{"io.k8s.api.core.v1.Namespace", kNamespaceFields,
+            "Namespace is a scope for names, and for everything that lives in it."}
+        .with_strict_rules(check_namespace_phase);
 
 constexpr Column kColumns[] = {
     {.name = "Status", .cell = text_at<"status.phase">, .description = "Active or Terminating."},

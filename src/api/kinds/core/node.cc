@@ -5,6 +5,7 @@
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
 #include "api/kinds/cidr.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -142,6 +143,10 @@ constexpr Field kAttachedVolumeFields[] = {
 constexpr Message kAttachedVolume{"io.k8s.api.core.v1.AttachedVolume", kAttachedVolumeFields,
                                   "AttachedVolume is a volume that is attached to a node."};
 
+void check_node_status(const Members& of) {
+  of.check("capacity|allocatable", check_amount);
+}
+
 constexpr Field kNodeStatusFields[] = {
     map_of("capacity", 1, Type::kQuantity).about("All resources of the machine."),
     map_of("allocatable", 2, Type::kQuantity).about("Resources that Pods may use."),
@@ -162,8 +167,15 @@ constexpr Field kNodeStatusFields[] = {
     object("features", 13, kNodeFeatures).about("Features of the container runtime."),
     list_of("declaredFeatures", 14, Type::kString).about("Features that the node announces."),
 };
-constexpr Message kNodeStatus{"io.k8s.api.core.v1.NodeStatus", kNodeStatusFields,
-                              "NodeStatus is what a node agent reports of its machine."};
+constexpr Message kNodeStatus = Message{"io.k8s.api.core.v1.NodeStatus", kNodeStatusFields,
+                                        "NodeStatus is what a node agent reports of its machine."}
+                                    .with_strict_rules(check_node_status);
+
+void check_node_spec(const Members& of) {
+  of.check("podCIDR", [](json::Node range, std::string_view path, Errors& errors) {
+    check_cidr(range, path, errors);
+  });
+}
 
 constexpr Field kNodeSpecFields[] = {
     text("podCIDR", 1).about("Addresses that Pods of this node get."),
@@ -179,8 +191,9 @@ constexpr Field kNodeSpecFields[] = {
         .set()
         .about("Addresses that Pods of this node get, one range a family."),
 };
-constexpr Message kNodeSpec{"io.k8s.api.core.v1.NodeSpec", kNodeSpecFields,
-                            "NodeSpec is the desired behaviour of a Node."};
+constexpr Message kNodeSpec = Message{"io.k8s.api.core.v1.NodeSpec", kNodeSpecFields,
+                                      "NodeSpec is the desired behaviour of a Node."}
+                                  .with_strict_rules(check_node_spec);
 
 constexpr Field kNodeFields[] = {
     kKindField,

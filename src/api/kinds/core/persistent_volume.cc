@@ -4,7 +4,9 @@
 #include "api/kinds/checks.h"
 #include "api/kinds/core/claim.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/members.h"
 #include "api/kinds/pod/volume_plugins.h"
+#include "api/kinds/storage/csi.h"
 #include "api/meta.h"
 #include "api/pod/volume_transfer.h"
 #include "api/quantity.h"
@@ -19,14 +21,24 @@ constexpr Field kSecretReferenceFields[] = {
 };
 constexpr Message kSecretReference{"io.k8s.api.core.v1.SecretReference", kSecretReferenceFields};
 
+void check_azure_file_volume(const Members& of) {
+  of.require("secretName|shareName");
+  if (of["secretNamespace"]) of.require("secretNamespace");
+}
+
 constexpr Field kAzureFileFields[] = {
     text("secretName", 1).listed(),
     text("shareName", 2).listed(),
     boolean("readOnly", 3).or_zero(),
     text("secretNamespace", 4),
 };
-constexpr Message kAzureFile{"io.k8s.api.core.v1.AzureFilePersistentVolumeSource",
-                             kAzureFileFields};
+constexpr Message kAzureFile =
+    Message{"io.k8s.api.core.v1.AzureFilePersistentVolumeSource", kAzureFileFields}
+        .with_strict_rules(check_azure_file_volume);
+
+void check_ceph_fs_volume(const Members& of) {
+  of.require("monitors");
+}
 
 constexpr Field kCephFSFields[] = {
     list_of("monitors", 1, Type::kString).listed(),
@@ -36,7 +48,14 @@ constexpr Field kCephFSFields[] = {
     object("secretRef", 5, kSecretReference),
     boolean("readOnly", 6).or_zero(),
 };
-constexpr Message kCephFS{"io.k8s.api.core.v1.CephFSPersistentVolumeSource", kCephFSFields};
+constexpr Message kCephFS =
+    Message{"io.k8s.api.core.v1.CephFSPersistentVolumeSource", kCephFSFields}.with_strict_rules(
+        check_ceph_fs_volume);
+
+void check_cinder_volume(const Members& of) {
+  of.require("volumeID");
+  of.below("secretRef").require("name|namespace");
+}
 
 constexpr Field kCinderFields[] = {
     text("volumeID", 1).listed(),
@@ -44,7 +63,20 @@ constexpr Field kCinderFields[] = {
     boolean("readOnly", 3).or_zero(),
     object("secretRef", 4, kSecretReference),
 };
-constexpr Message kCinder{"io.k8s.api.core.v1.CinderPersistentVolumeSource", kCinderFields};
+constexpr Message kCinder =
+    Message{"io.k8s.api.core.v1.CinderPersistentVolumeSource", kCinderFields}.with_strict_rules(
+        check_cinder_volume);
+
+void check_csi_volume(const Members& source) {
+  source.check("driver", check_driver_name);
+  for (const std::string_view name : {"controllerPublishSecretRef", "controllerExpandSecretRef",
+                                      "nodePublishSecretRef", "nodeExpandSecretRef"}) {
+    const Members secret = source.below(name);
+    secret.require("name|namespace");
+    secret.check("name", check_subdomain_name);
+    secret.check("namespace", check_label_name);
+  }
+}
 
 constexpr Field kCSIFields[] = {
     text("driver", 1).required().about("Name of the driver."),
@@ -58,7 +90,13 @@ constexpr Field kCSIFields[] = {
     object("controllerExpandSecretRef", 9, kSecretReference),
     object("nodeExpandSecretRef", 10, kSecretReference),
 };
-constexpr Message kCSI{"io.k8s.api.core.v1.CSIPersistentVolumeSource", kCSIFields};
+constexpr Message kCSI =
+    Message{"io.k8s.api.core.v1.CSIPersistentVolumeSource", kCSIFields}.with_strict_rules(
+        check_csi_volume);
+
+void check_flex_volume(const Members& of) {
+  of.require("driver");
+}
 
 constexpr Field kFlexFields[] = {
     text("driver", 1).listed(),
@@ -67,7 +105,14 @@ constexpr Field kFlexFields[] = {
     boolean("readOnly", 4).or_zero(),
     map_of("options", 5, Type::kString),
 };
-constexpr Message kFlex{"io.k8s.api.core.v1.FlexPersistentVolumeSource", kFlexFields};
+constexpr Message kFlex =
+    Message{"io.k8s.api.core.v1.FlexPersistentVolumeSource", kFlexFields}.with_strict_rules(
+        check_flex_volume);
+
+void check_glusterfs_volume(const Members& of) {
+  of.require("endpoints|path");
+  of.check("endpointsNamespace", check_label_name);
+}
 
 constexpr Field kGlusterfsFields[] = {
     text("endpoints", 1).listed(),
@@ -75,8 +120,24 @@ constexpr Field kGlusterfsFields[] = {
     boolean("readOnly", 3).or_zero(),
     text("endpointsNamespace", 4),
 };
-constexpr Message kGlusterfs{"io.k8s.api.core.v1.GlusterfsPersistentVolumeSource",
-                             kGlusterfsFields};
+constexpr Message kGlusterfs =
+    Message{"io.k8s.api.core.v1.GlusterfsPersistentVolumeSource", kGlusterfsFields}
+        .with_strict_rules(check_glusterfs_volume);
+
+void check_iscsi_name(json::Node value, std::string_view path, Errors& errors) {
+  const std::string_view name = value.string();
+  if (!name.starts_with("iqn") && !name.starts_with("eui") && !name.starts_with("naa"))
+    errors.invalid(path, value, "must be valid format");
+}
+
+void check_iscsi(const Members& source) {
+  source.require("targetPortal|iqn");
+  source.check("iqn|initiatorName", check_iscsi_name);
+  source.check("lun", check_byte_range);
+  if (source["chapAuthDiscovery"].boolean() || source["chapAuthSession"].boolean())
+    source.require("secretRef");
+  source.below("secretRef").require("name");
+}
 
 constexpr Field kISCSIFields[] = {
     text("targetPortal", 1).listed(),
@@ -91,19 +152,35 @@ constexpr Field kISCSIFields[] = {
     boolean("chapAuthSession", 11).or_zero(),
     text("initiatorName", 12),
 };
-constexpr Message kISCSI{"io.k8s.api.core.v1.ISCSIPersistentVolumeSource", kISCSIFields};
+constexpr Message kISCSI =
+    Message{"io.k8s.api.core.v1.ISCSIPersistentVolumeSource", kISCSIFields}.with_strict_rules(
+        check_iscsi);
+
+void check_no_backsteps(json::Node value, std::string_view path, Errors& errors) {
+  if (has_word(value.string(), '/', "..")) errors.invalid(path, value, "must not contain '..'");
+}
+
+void check_local_source(const Members& of) {
+  of.check("path", check_no_backsteps);
+}
 
 constexpr Field kLocalFields[] = {
     text("path", 1).required().about("Path on the node."),
     text("fsType", 2).about("File system, if the path is a block device."),
 };
-constexpr Message kLocal{"io.k8s.api.core.v1.LocalVolumeSource", kLocalFields};
+constexpr Message kLocal =
+    Message{"io.k8s.api.core.v1.LocalVolumeSource", kLocalFields}.with_strict_rules(
+        check_local_source);
 
 constexpr Field kVolumeNodeAffinityFields[] = {
     object("required", 1, kNodeSelector).about("What a node must match."),
 };
 constexpr Message kVolumeNodeAffinity{"io.k8s.api.core.v1.VolumeNodeAffinity",
                                       kVolumeNodeAffinityFields};
+
+void check_rbd_volume(const Members& of) {
+  of.require("monitors|image");
+}
 
 constexpr Field kRBDFields[] = {
     list_of("monitors", 1, Type::kString).listed(),
@@ -115,7 +192,13 @@ constexpr Field kRBDFields[] = {
     object("secretRef", 7, kSecretReference),
     boolean("readOnly", 8).or_zero(),
 };
-constexpr Message kRBD{"io.k8s.api.core.v1.RBDPersistentVolumeSource", kRBDFields};
+constexpr Message kRBD =
+    Message{"io.k8s.api.core.v1.RBDPersistentVolumeSource", kRBDFields}.with_strict_rules(
+        check_rbd_volume);
+
+void check_scale_io_volume(const Members& of) {
+  of.require("gateway|system|volumeName");
+}
 
 constexpr Field kScaleIOFields[] = {
     text("gateway", 1).listed(),
@@ -129,7 +212,15 @@ constexpr Field kScaleIOFields[] = {
     text("fsType", 9).otherwise("\"xfs\""),
     boolean("readOnly", 10).or_zero(),
 };
-constexpr Message kScaleIO{"io.k8s.api.core.v1.ScaleIOPersistentVolumeSource", kScaleIOFields};
+constexpr Message kScaleIO =
+    Message{"io.k8s.api.core.v1.ScaleIOPersistentVolumeSource", kScaleIOFields}.with_strict_rules(
+        check_scale_io_volume);
+
+void check_storage_os_volume(const Members& of) {
+  of.require("volumeName");
+  of.check("volumeName|volumeNamespace", check_label_name);
+  of.below("secretRef").require("name|namespace");
+}
 
 constexpr Field kStorageOSFields[] = {
     text("volumeName", 1),
@@ -138,8 +229,9 @@ constexpr Field kStorageOSFields[] = {
     boolean("readOnly", 4).or_zero(),
     object("secretRef", 5, kObjectReference),
 };
-constexpr Message kStorageOS{"io.k8s.api.core.v1.StorageOSPersistentVolumeSource",
-                             kStorageOSFields};
+constexpr Message kStorageOS =
+    Message{"io.k8s.api.core.v1.StorageOSPersistentVolumeSource", kStorageOSFields}
+        .with_strict_rules(check_storage_os_volume);
 
 constexpr Field kPersistentVolumeSpecFields[] = {
     map_of("capacity", 1, Type::kQuantity).about("Size of the volume."),
@@ -181,11 +273,19 @@ constexpr Field kPersistentVolumeSpecFields[] = {
     text("volumeAttributesClassName", 10),
 };
 
+void check_volume_spec(const Members& spec) {
+  spec.below("nodeAffinity").require("required");
+  spec.below("hostPath").check("path", check_no_backsteps);
+  spec.check("volumeAttributesClassName", check_subdomain_name);
+  if (spec["volumeAttributesClassName"]) spec.require("csi");
+}
+
 }  // namespace
 
-constinit const Message kPersistentVolumeSpec{"io.k8s.api.core.v1.PersistentVolumeSpec",
-                                              kPersistentVolumeSpecFields,
-                                              "PersistentVolumeSpec describes a volume."};
+constinit const Message kPersistentVolumeSpec =
+    Message{"io.k8s.api.core.v1.PersistentVolumeSpec", kPersistentVolumeSpecFields,
+            "PersistentVolumeSpec describes a volume."}
+        .with_strict_rules(check_volume_spec);
 
 namespace {
 

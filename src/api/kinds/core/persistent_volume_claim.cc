@@ -3,6 +3,7 @@
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
 #include "api/kinds/core/claim.h"
+#include "api/kinds/members.h"
 #include "api/kinds/pod/volume_plugins.h"
 #include "api/meta.h"
 #include "api/quantity.h"
@@ -27,6 +28,14 @@ constexpr Field kModifyVolumeStatusFields[] = {
 constexpr Message kModifyVolumeStatus{"io.k8s.api.core.v1.ModifyVolumeStatus",
                                       kModifyVolumeStatusFields};
 
+void check_claim_status(const Members& status) {
+  status.check("capacity|allocatedResources", check_amount);
+  status.check_keys("allocatedResources|allocatedResourceStatuses");
+  status.one_of("allocatedResourceStatuses",
+                "ControllerResizeInProgress|ControllerResizeInfeasible|NodeResizeInProgress|"
+                "NodeResizeInfeasible|NodeResizePending");
+}
+
 constexpr Field kPersistentVolumeClaimStatusFields[] = {
     text("phase", 1)
         .otherwise("\"Pending\"")
@@ -39,8 +48,9 @@ constexpr Field kPersistentVolumeClaimStatusFields[] = {
     text("currentVolumeAttributesClassName", 8),
     object("modifyVolumeStatus", 9, kModifyVolumeStatus),
 };
-constexpr Message kPersistentVolumeClaimStatus{"io.k8s.api.core.v1.PersistentVolumeClaimStatus",
-                                               kPersistentVolumeClaimStatusFields};
+constexpr Message kPersistentVolumeClaimStatus =
+    Message{"io.k8s.api.core.v1.PersistentVolumeClaimStatus", kPersistentVolumeClaimStatusFields}
+        .with_strict_rules(check_claim_status);
 
 constexpr Field kPersistentVolumeClaimFields[] = {
     kKindField,

@@ -2,6 +2,7 @@
 #include "api/kinds/core/pod_template.h"
 
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 
 namespace coracle::api {
@@ -174,10 +175,15 @@ constexpr Field kPodTemplateSpecFields[] = {
     object("spec", 2, kPodSpec).about("Desired behaviour of the Pods."),
 };
 
+void check_pod_spec_names(const Members& spec) {
+  spec.check("runtimeClassName|priorityClassName", check_subdomain_name);
+}
+
 }  // namespace
 
-constinit const Message kPodSpec{"io.k8s.api.core.v1.PodSpec", kPodSpecFields,
-                                 "PodSpec is the desired behaviour of a Pod."};
+constinit const Message kPodSpec = Message{"io.k8s.api.core.v1.PodSpec", kPodSpecFields,
+                                           "PodSpec is the desired behaviour of a Pod."}
+                                       .with_strict_rules(check_pod_spec_names);
 constinit const Message kPodTemplateSpec{"io.k8s.api.core.v1.PodTemplateSpec",
                                          kPodTemplateSpecFields,
                                          "PodTemplateSpec describes Pods that are to be made."};

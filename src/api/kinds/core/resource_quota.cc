@@ -5,6 +5,7 @@
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/quantity.h"
 #include "api/schema/processing.h"
@@ -26,6 +27,10 @@ constexpr std::string_view kCounts =
     "pods|resourcequotas|services|replicationcontrollers|secrets|persistentvolumeclaims|"
     "configmaps|services.nodeports|services.loadbalancers";
 
+void check_scoped_resource_selector_requirement(const Members& of) {
+  of.require("scopeName|operator");
+}
+
 constexpr Field kScopedResourceSelectorRequirementFields[] = {
     text("scopeName", 1)
         .listed()
@@ -34,9 +39,10 @@ constexpr Field kScopedResourceSelectorRequirementFields[] = {
     text("operator", 2).listed().one_of("DoesNotExist|Exists|In|NotIn"),
     list_of("values", 3, Type::kString),
 };
-constexpr Message kScopedResourceSelectorRequirement{
-    "io.k8s.api.core.v1.ScopedResourceSelectorRequirement",
-    kScopedResourceSelectorRequirementFields};
+constexpr Message kScopedResourceSelectorRequirement =
+    Message{"io.k8s.api.core.v1.ScopedResourceSelectorRequirement",
+            kScopedResourceSelectorRequirementFields}
+        .with_strict_rules(check_scoped_resource_selector_requirement);
 
 constexpr Field kScopeSelectorFields[] = {
     list("matchExpressions", 1, kScopedResourceSelectorRequirement),

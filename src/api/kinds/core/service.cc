@@ -6,6 +6,7 @@
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
 #include "api/kinds/core/service_validation.h"
+#include "api/kinds/members.h"
 #include "api/load_balancer.h"
 #include "api/meta.h"
 #include "base/bytes.h"
@@ -22,8 +23,9 @@ constexpr Field kServicePortFields[] = {
     int32("nodePort", 5).or_zero().about("Port at the nodes, assigned by the server."),
     text("appProtocol", 6).about("Application protocol, as a hint."),
 };
-constexpr Message kServicePort{"io.k8s.api.core.v1.ServicePort", kServicePortFields,
-                               "ServicePort is one port of a Service."};
+constexpr Message kServicePort = Message{"io.k8s.api.core.v1.ServicePort", kServicePortFields,
+                                         "ServicePort is one port of a Service."}
+                                     .with_strict_rules(check_app_protocol);
 
 constexpr Field kClientIPConfigFields[] = {
     int32("timeoutSeconds", 1)
@@ -47,15 +49,20 @@ constexpr Field kPortStatusFields[] = {
 constexpr Message kPortStatus{"io.k8s.api.core.v1.PortStatus", kPortStatusFields,
                               "PortStatus is the state of a port of a load balancer."};
 
+void check_load_balancer_ingress(const Members& of) {
+  of.one_of("ipMode", "Proxy|VIP");
+}
+
 constexpr Field kLoadBalancerIngressFields[] = {
     text("ip", 1).about("Address, if it is known."),
     text("hostname", 2).about("Host name, if there is one."),
     text("ipMode", 3).about("Whether the address is that of the Service or of a proxy."),
     list("ports", 4, kPortStatus).about("State of the ports."),
 };
-constexpr Message kLoadBalancerIngress{"io.k8s.api.core.v1.LoadBalancerIngress",
-                                       kLoadBalancerIngressFields,
-                                       "LoadBalancerIngress is an address of a load balancer."};
+constexpr Message kLoadBalancerIngress =
+    Message{"io.k8s.api.core.v1.LoadBalancerIngress", kLoadBalancerIngressFields,
+            "LoadBalancerIngress is an address of a load balancer."}
+        .with_strict_rules(check_load_balancer_ingress);
 
 constexpr Field kLoadBalancerStatusFields[] = {
     list("ingress", 1, kLoadBalancerIngress).about("Addresses that the load balancer listens on."),
@@ -63,6 +70,13 @@ constexpr Field kLoadBalancerStatusFields[] = {
 constexpr Message kLoadBalancerStatus{"io.k8s.api.core.v1.LoadBalancerStatus",
                                       kLoadBalancerStatusFields,
                                       "LoadBalancerStatus is the state of a load balancer."};
+
+void check_service_classes(const Members& spec) {
+  spec.one_of("trafficDistribution", "PreferClose|PreferSameZone|PreferSameNode");
+  spec.check("loadBalancerClass", check_qualified_name);
+  if (spec["type"].string() != "LoadBalancer")
+    spec.forbid("loadBalancerClass", "may only be used when `type` is 'LoadBalancer'");
+}
 
 constexpr Field kServiceSpecFields[] = {
     list("ports", 1, kServicePort)
@@ -118,8 +132,9 @@ constexpr Field kServiceSpecFields[] = {
         .about("Cluster sends traffic to all endpoints, Local only to those of the same node."),
     text("trafficDistribution", 23).about("Preference for near endpoints, as a hint."),
 };
-constexpr Message kServiceSpec{"io.k8s.api.core.v1.ServiceSpec", kServiceSpecFields,
-                               "ServiceSpec is the desired behaviour of a Service."};
+constexpr Message kServiceSpec = Message{"io.k8s.api.core.v1.ServiceSpec", kServiceSpecFields,
+                                         "ServiceSpec is the desired behaviour of a Service."}
+                                     .with_strict_rules(check_service_classes);
 
 constexpr Field kServiceStatusFields[] = {
     object("loadBalancer", 1, kLoadBalancerStatus)

@@ -4,6 +4,7 @@
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "base/bytes.h"
 #include "base/ip.h"
@@ -21,17 +22,27 @@ constexpr Message kEndpointConditions{
     "io.k8s.api.discovery.v1.EndpointConditions", kEndpointConditionsFields,
     "EndpointConditions tells whether an endpoint should get traffic."};
 
+void check_for_node(const Members& of) {
+  of.check("name", check_subdomain_name);
+}
+
 constexpr Field kForNodeFields[] = {
     text("name", 1).required().about("Name of the node."),
 };
-constexpr Message kForNode{"io.k8s.api.discovery.v1.ForNode", kForNodeFields,
-                           "ForNode names a node that should use an endpoint."};
+constexpr Message kForNode = Message{"io.k8s.api.discovery.v1.ForNode", kForNodeFields,
+                                     "ForNode names a node that should use an endpoint."}
+                                 .with_strict_rules(check_for_node);
+
+void check_for_zone(const Members& of) {
+  of.check("name", check_label_value);
+}
 
 constexpr Field kForZoneFields[] = {
     text("name", 1).listed().about("Name of the zone."),
 };
-constexpr Message kForZone{"io.k8s.api.discovery.v1.ForZone", kForZoneFields,
-                           "ForZone names a zone that should use an endpoint."};
+constexpr Message kForZone = Message{"io.k8s.api.discovery.v1.ForZone", kForZoneFields,
+                                     "ForZone names a zone that should use an endpoint."}
+                                 .with_strict_rules(check_for_zone);
 
 constexpr Field kEndpointHintsFields[] = {
     list("forZones", 1, kForZone).about("Zones that should use the endpoint."),
@@ -62,8 +73,10 @@ constexpr Field kEndpointPortFields[] = {
     int32("port", 3).about("Port number; absent means all ports."),
     text("appProtocol", 4).about("Application protocol, as a hint."),
 };
-constexpr Message kEndpointPort{"io.k8s.api.discovery.v1.EndpointPort", kEndpointPortFields,
-                                "EndpointPort is a port that every endpoint of a slice offers."};
+constexpr Message kEndpointPort =
+    Message{"io.k8s.api.discovery.v1.EndpointPort", kEndpointPortFields,
+            "EndpointPort is a port that every endpoint of a slice offers."}
+        .with_strict_rules(check_app_protocol);
 
 constexpr Field kEndpointSliceFields[] = {
     kKindField,

@@ -4,6 +4,7 @@
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "base/bytes.h"
 
@@ -30,27 +31,49 @@ void is_positive(json::Node value, std::string_view path, Errors& errors) {
   if (value.integer() <= 0) errors.invalid(path, value, "must be positive");
 }
 
+void require_type(const Members& condition) {
+  condition.require("type");
+}
+
 // Of both kinds.
 constexpr Field kConditionFields[] = {
     text("type", 1),   text("status", 2),  time("lastTransitionTime", 3),
     text("reason", 4), text("message", 5),
 };
-constexpr Message kFlowCondition{"io.k8s.api.flowcontrol.v1.FlowSchemaCondition", kConditionFields};
-constexpr Message kLevelCondition{"io.k8s.api.flowcontrol.v1.PriorityLevelConfigurationCondition",
-                                  kConditionFields};
+constexpr Message kFlowCondition =
+    Message{"io.k8s.api.flowcontrol.v1.FlowSchemaCondition", kConditionFields}.with_strict_rules(
+        require_type);
+constexpr Message kLevelCondition =
+    Message{"io.k8s.api.flowcontrol.v1.PriorityLevelConfigurationCondition", kConditionFields}
+        .with_strict_rules(require_type);
+
+void check_priority_level_configuration_reference(const Members& of) {
+  of.check("name", check_subdomain_name);
+}
 
 constexpr Field kNameField[] = {text("name", 1).required()};
 constexpr Message kUserSubject{"io.k8s.api.flowcontrol.v1.UserSubject", kNameField};
 constexpr Message kGroupSubject{"io.k8s.api.flowcontrol.v1.GroupSubject", kNameField};
-constexpr Message kLevelReference{"io.k8s.api.flowcontrol.v1.PriorityLevelConfigurationReference",
-                                  kNameField};
+constexpr Message kLevelReference =
+    Message{"io.k8s.api.flowcontrol.v1.PriorityLevelConfigurationReference", kNameField}
+        .with_strict_rules(check_priority_level_configuration_reference);
+
+void check_name_or_wildcard(json::Node name, std::string_view path, Errors& errors) {
+  if (name.string() != "*") check_subdomain_name(name, path, errors);
+}
+
+void check_service_account_subject(const Members& of) {
+  of.check("name", check_name_or_wildcard);
+  of.check("namespace", check_label_name);
+}
 
 constexpr Field kAccountSubjectFields[] = {
     text("namespace", 1).required(),
     text("name", 2).required(),
 };
-constexpr Message kAccountSubject{"io.k8s.api.flowcontrol.v1.ServiceAccountSubject",
-                                  kAccountSubjectFields};
+constexpr Message kAccountSubject =
+    Message{"io.k8s.api.flowcontrol.v1.ServiceAccountSubject", kAccountSubjectFields}
+        .with_strict_rules(check_service_account_subject);
 
 constexpr Field kSubjectFields[] = {
     text("kind", 1).required().one_of("Group|ServiceAccount|User"),
@@ -60,6 +83,15 @@ constexpr Field kSubjectFields[] = {
 };
 constexpr Message kSubject{"io.k8s.api.flowcontrol.v1.Subject", kSubjectFields};
 
+void check_flow_verbs(const Members& rule) {
+  rule.one_of("verbs", "*|create|delete|deletecollection|get|list|patch|proxy|update|watch");
+}
+
+void check_resource_policy_rule(const Members& of) {
+  check_flow_verbs(of);
+  of.check("namespaces", check_name_or_wildcard);
+}
+
 constexpr Field kResourceRuleFields[] = {
     list_of("verbs", 1, Type::kString).set().required(),
     list_of("apiGroups", 2, Type::kString).set().required(),
@@ -67,14 +99,27 @@ constexpr Field kResourceRuleFields[] = {
     boolean("clusterScope", 4).or_zero(),
     list_of("namespaces", 5, Type::kString).set(),
 };
-constexpr Message kResourceRule{"io.k8s.api.flowcontrol.v1.ResourcePolicyRule",
-                                kResourceRuleFields};
+constexpr Message kResourceRule =
+    Message{"io.k8s.api.flowcontrol.v1.ResourcePolicyRule", kResourceRuleFields}.with_strict_rules(
+        check_resource_policy_rule);
+
+void check_flow_url(json::Node url, std::string_view path, Errors& errors) {
+  if (url.string() != "*" && !url.string().starts_with('/'))
+    errors.invalid(path, url, "must start with slash");
+}
+
+void check_non_resource_policy_rule(const Members& of) {
+  check_flow_verbs(of);
+  of.check("nonResourceURLs", check_flow_url);
+}
 
 constexpr Field kOtherRuleFields[] = {
     list_of("verbs", 1, Type::kString).set().required(),
     list_of("nonResourceURLs", 6, Type::kString).set().required(),
 };
-constexpr Message kOtherRule{"io.k8s.api.flowcontrol.v1.NonResourcePolicyRule", kOtherRuleFields};
+constexpr Message kOtherRule =
+    Message{"io.k8s.api.flowcontrol.v1.NonResourcePolicyRule", kOtherRuleFields}.with_strict_rules(
+        check_non_resource_policy_rule);
 
 constexpr Field kRulesFields[] = {
     list("subjects", 1, kSubject).required(),

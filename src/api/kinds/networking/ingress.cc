@@ -4,6 +4,7 @@
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -19,12 +20,17 @@ constexpr Field kServiceBackendPortFields[] = {
 constexpr Message kServiceBackendPort{"io.k8s.api.networking.v1.ServiceBackendPort",
                                       kServiceBackendPortFields};
 
+void check_ingress_service_backend(const Members& of) {
+  of.check("name", check_label_name);
+}
+
 constexpr Field kIngressServiceBackendFields[] = {
     text("name", 1).required().about("Name of the Service."),
     object("port", 2, kServiceBackendPort).about("One of its ports."),
 };
-constexpr Message kIngressServiceBackend{"io.k8s.api.networking.v1.IngressServiceBackend",
-                                         kIngressServiceBackendFields};
+constexpr Message kIngressServiceBackend =
+    Message{"io.k8s.api.networking.v1.IngressServiceBackend", kIngressServiceBackendFields}
+        .with_strict_rules(check_ingress_service_backend);
 
 constexpr Field kIngressBackendFields[] = {
     object("resource", 3, kTypedLocalObjectReference),
@@ -52,11 +58,21 @@ constexpr Field kIngressRuleFields[] = {
 };
 constexpr Message kIngressRule{"io.k8s.api.networking.v1.IngressRule", kIngressRuleFields};
 
+void check_ingress_tls(const Members& of) {
+  of.check("secretName", check_subdomain_name);
+}
+
 constexpr Field kIngressTLSFields[] = {
     list_of("hosts", 1, Type::kString).about("Names in the certificate."),
     text("secretName", 2).about("Secret with the certificate (tls.crt, tls.key)."),
 };
-constexpr Message kIngressTLS{"io.k8s.api.networking.v1.IngressTLS", kIngressTLSFields};
+constexpr Message kIngressTLS =
+    Message{"io.k8s.api.networking.v1.IngressTLS", kIngressTLSFields}.with_strict_rules(
+        check_ingress_tls);
+
+void check_ingress_spec(const Members& of) {
+  of.check("ingressClassName", check_subdomain_name);
+}
 
 constexpr Field kIngressSpecFields[] = {
     object("defaultBackend", 1, kIngressBackend).about("Backend for requests that match no rule."),
@@ -64,7 +80,9 @@ constexpr Field kIngressSpecFields[] = {
     text("ingressClassName", 4).about("Class that says which controller serves it."),
     list("rules", 3, kIngressRule).about("Which requests go where."),
 };
-constexpr Message kIngressSpec{"io.k8s.api.networking.v1.IngressSpec", kIngressSpecFields};
+constexpr Message kIngressSpec =
+    Message{"io.k8s.api.networking.v1.IngressSpec", kIngressSpecFields}.with_strict_rules(
+        check_ingress_spec);
 
 constexpr Field kIngressPortStatusFields[] = {
     int32("port", 1).listed(),
@@ -104,13 +122,25 @@ constexpr Message kIngressMessage{
     "io.k8s.api.networking.v1.Ingress", kIngressFields,
     "Ingress routes HTTP requests to Services; it needs an Ingress controller."};
 
+void check_ingress_parameters(const Members& parameters) {
+  parameters.check("apiGroup", check_subdomain_name);
+  parameters.check("kind|name", check_path_segment);
+  if (parameters["scope"].string() == "Namespace") {
+    parameters.require("namespace");
+    parameters.check("namespace", check_label_name);
+  } else {
+    parameters.forbid("namespace", "`parameters.scope` is set to 'Cluster'");
+  }
+}
+
 constexpr Field kIngressClassParametersReferenceFields[] = {
     text("apiGroup", 1), text("kind", 2).listed(), text("name", 3).listed(),
     text("scope", 4),    text("namespace", 5),
 };
-constexpr Message kIngressClassParametersReference{
-    "io.k8s.api.networking.v1.IngressClassParametersReference",
-    kIngressClassParametersReferenceFields};
+constexpr Message kIngressClassParametersReference =
+    Message{"io.k8s.api.networking.v1.IngressClassParametersReference",
+            kIngressClassParametersReferenceFields}
+        .with_strict_rules(check_ingress_parameters);
 
 constexpr Field kIngressClassSpecFields[] = {
     text("controller", 1),
@@ -119,14 +149,21 @@ constexpr Field kIngressClassSpecFields[] = {
 constexpr Message kIngressClassSpec{"io.k8s.api.networking.v1.IngressClassSpec",
                                     kIngressClassSpecFields};
 
+void check_ingress_class(const Members& of) {
+  of.require("spec");
+  of.below("spec").require("controller");
+  of.below("spec").check("controller", check_prefixed_path);
+}
+
 constexpr Field kIngressClassFields[] = {
     kKindField,
     kApiVersionField,
     kMetadataField,
     object("spec", 2, kIngressClassSpec),
 };
-constexpr Message kIngressClassMessage{"io.k8s.api.networking.v1.IngressClass",
-                                       kIngressClassFields};
+constexpr Message kIngressClassMessage =
+    Message{"io.k8s.api.networking.v1.IngressClass", kIngressClassFields}.with_strict_rules(
+        check_ingress_class);
 
 std::string hosts_of(json::Node ingress) {
   std::string shown;

@@ -4,6 +4,7 @@
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -11,14 +12,19 @@
 namespace coracle::api {
 namespace {
 
+void check_parent_reference(const Members& of) {
+  of.check("resource|namespace|name", check_path_segment);
+}
+
 constexpr Field kParentReferenceFields[] = {
     text("group", 1),
     text("resource", 2).required(),
     text("namespace", 3),
     text("name", 4).required(),
 };
-constexpr Message kParentReference{"io.k8s.api.networking.v1.ParentReference",
-                                   kParentReferenceFields};
+constexpr Message kParentReference =
+    Message{"io.k8s.api.networking.v1.ParentReference", kParentReferenceFields}.with_strict_rules(
+        check_parent_reference);
 
 constexpr Field kIPAddressSpecFields[] = {
     object("parentRef", 1, kParentReference).required().about("The object that has the address."),

@@ -5,16 +5,23 @@
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/schema/processing.h"
 
 namespace coracle::api {
 namespace {
 
+void check_overhead(const Members& of) {
+  of.check_keys("podFixed");
+  of.check("podFixed", check_amount);
+}
+
 constexpr Field kOverheadFields[] = {
     map_of("podFixed", 1, Type::kQuantity).about("Added to what a Pod asks for."),
 };
-constexpr Message kOverhead{"io.k8s.api.node.v1.Overhead", kOverheadFields};
+constexpr Message kOverhead =
+    Message{"io.k8s.api.node.v1.Overhead", kOverheadFields}.with_strict_rules(check_overhead);
 
 constexpr Field kSchedulingFields[] = {
     map_of("nodeSelector", 1, Type::kString).about("Labels of the nodes that have the runtime."),

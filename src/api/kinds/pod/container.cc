@@ -4,6 +4,7 @@
 
 #include "api/kinds/checks.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 
 namespace coracle::api {
@@ -236,22 +237,42 @@ constexpr auto kEphemeralContainerFields = [] {
   return fields;
 }();
 
+void check_divisor(const Members& selector) {
+  const std::string_view divisor = selector["divisor"].string("0");
+  if (divisor == "0") return;
+  if (selector["resource"].string().ends_with(".cpu")) {
+    if (!is_one_of(divisor, "1m|1"))
+      selector.invalid("divisor",
+                       "only divisor's values 1m and 1 are supported with the cpu resource");
+  } else if (!is_one_of(divisor, "1|1k|1M|1G|1T|1P|1E|1Ki|1Mi|1Gi|1Ti|1Pi|1Ei")) {
+    selector.invalid("divisor",
+                     "only divisor's values 1, 1k, 1M, 1G, 1T, 1P, 1E, 1Ki, 1Mi, 1Gi, 1Ti, 1Pi, "
+                     "1Ei are supported with this resource");
+  }
+}
+
+void check_ephemeral_container(const Members& of) {
+  of.forbid("lifecycle", "cannot be set for an Ephemeral Container");
+}
+
 }  // namespace
 
 constinit const Message kObjectFieldSelector{"io.k8s.api.core.v1.ObjectFieldSelector",
                                              kObjectFieldSelectorFields,
                                              "ObjectFieldSelector names a field of the Pod."};
-constinit const Message kResourceFieldSelector{
-    "io.k8s.api.core.v1.ResourceFieldSelector", kResourceFieldSelectorFields,
-    "ResourceFieldSelector names a request or limit of a container."};
+constinit const Message kResourceFieldSelector =
+    Message{"io.k8s.api.core.v1.ResourceFieldSelector", kResourceFieldSelectorFields,
+            "ResourceFieldSelector names a request or limit of a container."}
+        .with_strict_rules(check_divisor);
 constinit const Message kResourceRequirements{
     "io.k8s.api.core.v1.ResourceRequirements", kResourceRequirementsFields,
     "ResourceRequirements holds what a container asks for and may not exceed."};
 constinit const Message kContainer{
     "io.k8s.api.core.v1.Container", kContainerFields,
     "Container is one program of a Pod with everything that it needs."};
-constinit const Message kEphemeralContainer{"io.k8s.api.core.v1.EphemeralContainer",
-                                            kEphemeralContainerFields,
-                                            "EphemeralContainer is added to a running Pod."};
+constinit const Message kEphemeralContainer =
+    Message{"io.k8s.api.core.v1.EphemeralContainer", kEphemeralContainerFields,
+            "EphemeralContainer is added to a running Pod."}
+        .with_strict_rules(check_ephemeral_container);
 
 }  // namespace coracle::api

@@ -1,14 +1,38 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/kinds/pod/pod.h"
 
+#include <set>
+
 #include "api/kind.h"
 #include "api/kinds/checks.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/members.h"
 #include "api/kinds/pod/pod_validation.h"
 #include "api/meta.h"
 
 namespace coracle::api {
 namespace {
+
+void check_claim_statuses(const Members& pod) {
+  if (!pod["status"]["resourceClaimStatuses"]) return;
+  std::set<std::string_view> names;
+  for (const json::Node claim : pod["spec"]["resourceClaims"])
+    names.insert(claim["name"].string());
+  size_t index = 0;
+  for (const json::Node each : pod["status"]["resourceClaimStatuses"]) {
+    const Members status = pod.item_of("status.resourceClaimStatuses", index++, each);
+    if (!names.contains(each["name"].string()))
+      status.invalid("name", "must match the name of an entry in `spec.resourceClaims`");
+    status.check("resourceClaimName", check_subdomain_name);
+  }
+}
+
+void check_status_against_spec(const Members& pod) {
+  const json::Node quality = pod["status"]["qosClass"];
+  if (quality && quality.string() != quality_of_service(pod["spec"]))
+    pod.below("status").invalid("qosClass", "field is immutable");
+  check_claim_statuses(pod);
+}
 
 constexpr Field kPodFields[] = {
     kKindField,
@@ -17,9 +41,10 @@ constexpr Field kPodFields[] = {
     object("spec", 2, kPodSpec).about("Desired behaviour of the Pod."),
     object("status", 3, kPodStatus).about("What the node agent last reported."),
 };
-constexpr Message kPodMessage{
-    "io.k8s.api.core.v1.Pod", kPodFields,
-    "Pod is a group of containers that run on one node and share network and volumes."};
+constexpr Message kPodMessage =
+    Message{"io.k8s.api.core.v1.Pod", kPodFields,
+            "Pod is a group of containers that run on one node and share network and volumes."}
+        .with_strict_rules(check_status_against_spec);
 
 constexpr SelectableField kSelectable[] = {
     {"spec.nodeName", [](json::Node pod) { return std::string(pod["spec"]["nodeName"].string()); }},

@@ -1,9 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include "api/kinds/checks.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 
 namespace coracle::api {
 namespace {
+
+void check_pod_condition(const Members& of) {
+  of.require("type");
+  of.check("type", check_qualified_name);
+  of.check("observedGeneration", not_negative);
+}
 
 constexpr Field kPodConditionFields[] = {
     text("type", 1).listed().about("Name of the condition."),
@@ -16,8 +24,9 @@ constexpr Field kPodConditionFields[] = {
         .or_zero()
         .about("Generation of the spec that the condition is about."),
 };
-constexpr Message kPodCondition{"io.k8s.api.core.v1.PodCondition", kPodConditionFields,
-                                "PodCondition is one aspect of the state of a Pod."};
+constexpr Message kPodCondition = Message{"io.k8s.api.core.v1.PodCondition", kPodConditionFields,
+                                          "PodCondition is one aspect of the state of a Pod."}
+                                      .with_strict_rules(check_pod_condition);
 
 constexpr Field kContainerStateWaitingFields[] = {
     text("reason", 1).about("Machine-readable reason for waiting."),
@@ -55,14 +64,19 @@ constexpr Field kContainerStateFields[] = {
 constexpr Message kContainerState{"io.k8s.api.core.v1.ContainerState", kContainerStateFields,
                                   "ContainerState is one of waiting, running and terminated."};
 
+void check_linux_container_user(const Members& of) {
+  of.check("uid|gid|supplementalGroups", is_user_id);
+}
+
 constexpr Field kLinuxContainerUserFields[] = {
     int64("uid", 1).listed().about("User of the first process."),
     int64("gid", 2).listed().about("Group of the first process."),
     list_of("supplementalGroups", 3, Type::kInt64).about("Further groups of the first process."),
 };
-constexpr Message kLinuxContainerUser{
-    "io.k8s.api.core.v1.LinuxContainerUser", kLinuxContainerUserFields,
-    "LinuxContainerUser tells user and groups of a container's first process."};
+constexpr Message kLinuxContainerUser =
+    Message{"io.k8s.api.core.v1.LinuxContainerUser", kLinuxContainerUserFields,
+            "LinuxContainerUser tells user and groups of a container's first process."}
+        .with_strict_rules(check_linux_container_user);
 
 constexpr Field kContainerUserFields[] = {
     object("linux", 1, kLinuxContainerUser).about("User and groups on Linux."),
@@ -94,20 +108,34 @@ constexpr Message kVolumeMountStatus{"io.k8s.api.core.v1.VolumeMountStatus",
                                      kVolumeMountStatusFields,
                                      "VolumeMountStatus is the state of a mount."};
 
+void check_resource_health(const Members& of) {
+  of.require("health");
+  of.one_of("health", "Healthy|Unhealthy|Unknown");
+}
+
 constexpr Field kResourceHealthFields[] = {
     text("resourceID", 1).listed().about("Identity of the device."),
     text("health", 2).about("Healthy, Unhealthy or Unknown."),
     text("message", 6).about("Human-readable details."),
 };
-constexpr Message kResourceHealth{"io.k8s.api.core.v1.ResourceHealth", kResourceHealthFields,
-                                  "ResourceHealth is the health of a device."};
+constexpr Message kResourceHealth =
+    Message{"io.k8s.api.core.v1.ResourceHealth", kResourceHealthFields,
+            "ResourceHealth is the health of a device."}
+        .with_strict_rules(check_resource_health);
+
+void check_resource_status(const Members& of) {
+  of.require("name");
+  if (!of["name"].string().starts_with("claim:")) of.check("name", check_qualified_name);
+}
 
 constexpr Field kResourceStatusFields[] = {
     text("name", 1).listed().about("Name of the resource."),
     list("resources", 2, kResourceHealth).map_keys("resourceID").about("Health of each device."),
 };
-constexpr Message kResourceStatus{"io.k8s.api.core.v1.ResourceStatus", kResourceStatusFields,
-                                  "ResourceStatus is the health of devices of a container."};
+constexpr Message kResourceStatus =
+    Message{"io.k8s.api.core.v1.ResourceStatus", kResourceStatusFields,
+            "ResourceStatus is the health of devices of a container."}
+        .with_strict_rules(check_resource_status);
 
 constexpr Field kContainerStatusFields[] = {
     text("name", 1).listed().about("Name of the container."),
@@ -217,9 +245,21 @@ constexpr Field kPodStatusFields[] = {
         .about("State of claims on node resources."),
 };
 
+void check_pod_status_fields(const Members& status) {
+  status.check("nominatedNodeName", check_subdomain_name);
+  status.check("observedGeneration", not_negative);
+  status.check("podIP", [](json::Node ip, std::string_view path, Errors& errors) {
+    check_ip(ip, path, errors);
+  });
+  const json::Node first = status["hostIPs"].first();
+  if (first && first["ip"].string() != status["hostIP"].string())
+    status.item_of("hostIPs", 0, first).invalid("ip", "must be equal to `hostIP`");
+}
+
 }  // namespace
 
-constinit const Message kPodStatus{"io.k8s.api.core.v1.PodStatus", kPodStatusFields,
-                                   "PodStatus is what the node agent reports of a Pod."};
+constinit const Message kPodStatus = Message{"io.k8s.api.core.v1.PodStatus", kPodStatusFields,
+                                             "PodStatus is what the node agent reports of a Pod."}
+                                         .with_strict_rules(check_pod_status_fields);
 
 }  // namespace coracle::api

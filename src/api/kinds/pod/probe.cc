@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/kinds/checks.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/members.h"
 
 namespace coracle::api {
 namespace {
@@ -36,12 +37,17 @@ constexpr Field kTCPSocketActionFields[] = {
 constexpr Message kTCPSocketAction{"io.k8s.api.core.v1.TCPSocketAction", kTCPSocketActionFields,
                                    "TCPSocketAction opens a TCP connection."};
 
+void check_grpc_action(const Members& of) {
+  of.require("port");
+}
+
 constexpr Field kGRPCActionFields[] = {
     int32("port", 1).listed().must(is_port).about("Port number."),
     text("service", 2).otherwise("\"\"").about("Name of the service to ask about."),
 };
-constexpr Message kGRPCAction{"io.k8s.api.core.v1.GRPCAction", kGRPCActionFields,
-                              "GRPCAction asks a gRPC health service."};
+constexpr Message kGRPCAction = Message{"io.k8s.api.core.v1.GRPCAction", kGRPCActionFields,
+                                        "GRPCAction asks a gRPC health service."}
+                                    .with_strict_rules(check_grpc_action);
 
 constexpr Field kSleepActionFields[] = {
     int64("seconds", 1).listed().about("How long to wait."),

@@ -2,6 +2,7 @@
 // What a Pod says about the nodes that it may run on.
 #include "api/kinds/checks.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 
 namespace coracle::api {
@@ -48,6 +49,10 @@ constexpr Field kNodeAffinityFields[] = {
 constexpr Message kNodeAffinity{"io.k8s.api.core.v1.NodeAffinity", kNodeAffinityFields,
                                 "NodeAffinity tells which nodes suit a Pod."};
 
+void check_pod_affinity_term(const Members& of) {
+  of.check("namespaces", check_label_name);
+}
+
 constexpr Field kPodAffinityTermFields[] = {
     object("labelSelector", 1, kLabelSelector).about("Pods that are meant."),
     list_of("namespaces", 2, Type::kString)
@@ -59,16 +64,23 @@ constexpr Field kPodAffinityTermFields[] = {
     list_of("mismatchLabelKeys", 6, Type::kString)
         .about("Labels of the Pod itself that must differ."),
 };
-constexpr Message kPodAffinityTerm{"io.k8s.api.core.v1.PodAffinityTerm", kPodAffinityTermFields,
-                                   "PodAffinityTerm selects Pods and a topology domain."};
+constexpr Message kPodAffinityTerm =
+    Message{"io.k8s.api.core.v1.PodAffinityTerm", kPodAffinityTermFields,
+            "PodAffinityTerm selects Pods and a topology domain."}
+        .with_strict_rules(check_pod_affinity_term);
+
+void check_weighted_pod_affinity_term(const Members& of) {
+  of.require("podAffinityTerm");
+}
 
 constexpr Field kWeightedPodAffinityTermFields[] = {
     int32("weight", 1).listed().about("Weight from 1 to 100."),
     object("podAffinityTerm", 2, kPodAffinityTerm).listed().about("The affinity term."),
 };
-constexpr Message kWeightedPodAffinityTerm{"io.k8s.api.core.v1.WeightedPodAffinityTerm",
-                                           kWeightedPodAffinityTermFields,
-                                           "WeightedPodAffinityTerm is a weighted preference."};
+constexpr Message kWeightedPodAffinityTerm =
+    Message{"io.k8s.api.core.v1.WeightedPodAffinityTerm", kWeightedPodAffinityTermFields,
+            "WeightedPodAffinityTerm is a weighted preference."}
+        .with_strict_rules(check_weighted_pod_affinity_term);
 
 constexpr Field kPodAffinityFields[] = {
     list("requiredDuringSchedulingIgnoredDuringExecution", 1, kPodAffinityTerm)
@@ -122,6 +134,17 @@ constexpr Field kTopologySpreadConstraintFields[] = {
         .about("Labels of the Pod itself that are added to the selector."),
 };
 
+// Preferred terms may have any value.
+void check_required_terms(const Members& selector) {
+  size_t index = 0;
+  for (const json::Node each : selector["nodeSelectorTerms"]) {
+    const Members term = selector.item_of("nodeSelectorTerms", index++, each);
+    size_t position = 0;
+    for (const json::Node requirement : each["matchExpressions"])
+      term.item_of("matchExpressions", position++, requirement).check("values", check_label_value);
+  }
+}
+
 }  // namespace
 
 constinit const Message kAffinity{
@@ -132,7 +155,9 @@ constinit const Message kToleration{"io.k8s.api.core.v1.Toleration", kToleration
 constinit const Message kTopologySpreadConstraint{
     "io.k8s.api.core.v1.TopologySpreadConstraint", kTopologySpreadConstraintFields,
     "TopologySpreadConstraint tells how Pods are to be spread."};
-constinit const Message kNodeSelector{"io.k8s.api.core.v1.NodeSelector", kNodeSelectorFields,
-                                      "NodeSelector matches a node if one of its terms does."};
+constinit const Message kNodeSelector =
+    Message{"io.k8s.api.core.v1.NodeSelector", kNodeSelectorFields,
+            "NodeSelector matches a node if one of its terms does."}
+        .with_strict_rules(check_required_terms);
 
 }  // namespace coracle::api

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/kinds/checks.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/members.h"
 
 namespace coracle::api {
 namespace {
@@ -31,6 +32,11 @@ constexpr Field kAppArmorProfileFields[] = {
 constexpr Message kAppArmorProfile{"io.k8s.api.core.v1.AppArmorProfile", kAppArmorProfileFields,
                                    "AppArmorProfile chooses an AppArmor profile."};
 
+void check_seccomp_profile(const Members& of) {
+  if (of["localhostProfile"] && of["type"].string() != "Localhost")
+    of.invalid("localhostProfile", "can only be set when seccomp type is Localhost");
+}
+
 constexpr Field kSeccompProfileFields[] = {
     text("type", 1)
         .required()
@@ -38,8 +44,10 @@ constexpr Field kSeccompProfileFields[] = {
         .about("RuntimeDefault, Unconfined or Localhost."),
     text("localhostProfile", 2).about("For Localhost: file below the node's profile directory."),
 };
-constexpr Message kSeccompProfile{"io.k8s.api.core.v1.SeccompProfile", kSeccompProfileFields,
-                                  "SeccompProfile chooses the system calls that are allowed."};
+constexpr Message kSeccompProfile =
+    Message{"io.k8s.api.core.v1.SeccompProfile", kSeccompProfileFields,
+            "SeccompProfile chooses the system calls that are allowed."}
+        .with_strict_rules(check_seccomp_profile);
 
 constexpr Field kSysctlFields[] = {
     text("name", 1).required().about("Name of the parameter."),

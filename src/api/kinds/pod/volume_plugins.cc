@@ -2,7 +2,11 @@
 // Volume sources that Coracle knows by name only: they are decoded, then refused (volume.cc).
 #include "api/kinds/pod/volume_plugins.h"
 
+#include "api/kinds/checks.h"
+#include "api/kinds/members.h"
+#include "api/kinds/storage/csi.h"
 #include "api/meta.h"
+#include "base/bytes.h"
 
 namespace coracle::api {
 namespace {
@@ -216,20 +220,111 @@ constexpr Field kVsphereVirtualDiskVolumeSourceFields[] = {
     text("storagePolicyID", 4).about("Identity of the storage policy."),
 };
 
+void check_aws_elastic_block_store_source(const Members& of) {
+  of.require("volumeID");
+  of.check("partition", check_byte_range);
+}
+
+void check_azure_disk(const Members& source) {
+  source.require("diskName|diskURI");
+  source.one_of("cachingMode", "None|ReadOnly|ReadWrite");
+  source.one_of("kind", "Dedicated|Managed|Shared");
+  const std::string_view prefix =
+      source["kind"].string() == "Managed" ? "/subscriptions/" : "https://";
+  if (!source["diskURI"].string().starts_with(prefix))
+    source.invalid("diskURI", join({"must begin with ", prefix}));
+}
+
+void check_csi_source(const Members& of) {
+  of.require("driver");
+  of.check("driver", check_driver_name);
+  of.below("nodePublishSecretRef").require("name");
+}
+
+void check_fibre_channel(const Members& source) {
+  if (!source["wwids"]) source.require("targetWWNs");
+  if (!source["targetWWNs"]) return;
+  source.forbid("wwids", "targetWWNs and wwids can not be specified simultaneously");
+  source.require("lun");
+  source.check("lun", check_byte_range);
+}
+
+void check_flocker(const Members& source) {
+  if (!source["datasetUUID"]) source.require("datasetName");
+  if (source["datasetName"])
+    source.forbid("datasetUUID", "datasetName and datasetUUID can not be specified simultaneously");
+  if (source["datasetName"].string().find('/') != std::string_view::npos)
+    source.invalid("datasetName", "must not contain '/'");
+}
+
+void check_gce_persistent_disk_source(const Members& of) {
+  of.require("pdName");
+  of.check("partition", check_byte_range);
+}
+
+void check_image_source(const Members& of) {
+  of.one_of("pullPolicy", "Always|IfNotPresent|Never");
+}
+
+void check_nfs_source(const Members& of) {
+  of.require("server");
+  if (!of["path"].string().starts_with('/')) of.invalid("path", "must be an absolute path");
+}
+
+void check_photon_persistent_disk_source(const Members& of) {
+  of.require("pdID");
+}
+
+void check_portworx_source(const Members& of) {
+  of.require("volumeID");
+}
+
+void check_quobyte(const Members& source) {
+  source.require("registry|volume");
+  for (const std::string_view address : split(source["registry"].string(), ',')) {
+    if (address.find(':') == std::string_view::npos)
+      return source.invalid("registry", "must be host:port pairs, separated by commas");
+  }
+}
+
+void check_vsphere_virtual_disk_source(const Members& of) {
+  of.require("volumePath");
+}
+
+void check_claim_sources(const Members& spec) {
+  if (says_something(spec["volumeAttributesClassName"]))
+    spec.check("volumeAttributesClassName", check_subdomain_name);
+  for (const std::string_view name : {"dataSource", "dataSourceRef"}) {
+    if (!spec[name]) continue;
+    const Members source = spec.below(name);
+    source.require("name|kind");
+    if (says_something(source["apiGroup"])) {
+      source.check("apiGroup", check_subdomain_name);
+    } else if (source["kind"].string() != "PersistentVolumeClaim") {
+      source.invalid("kind",
+                     "must be 'PersistentVolumeClaim' when referencing the default apiGroup");
+    }
+  }
+}
+
 }  // namespace
 
-constinit const Message kAWSElasticBlockStoreVolumeSource{
-    "io.k8s.api.core.v1.AWSElasticBlockStoreVolumeSource", kAWSElasticBlockStoreVolumeSourceFields,
-    "AWSElasticBlockStoreVolumeSource is an EBS disk; not supported by Coracle yet."};
-constinit const Message kAzureDiskVolumeSource{
-    "io.k8s.api.core.v1.AzureDiskVolumeSource", kAzureDiskVolumeSourceFields,
-    "AzureDiskVolumeSource is a disk of Azure; not supported by Coracle yet."};
+constinit const Message kAWSElasticBlockStoreVolumeSource =
+    Message{"io.k8s.api.core.v1.AWSElasticBlockStoreVolumeSource",
+            kAWSElasticBlockStoreVolumeSourceFields,
+            "AWSElasticBlockStoreVolumeSource is an EBS disk; not supported by Coracle yet."}
+        .with_strict_rules(check_aws_elastic_block_store_source);
+constinit const Message kAzureDiskVolumeSource =
+    Message{"io.k8s.api.core.v1.AzureDiskVolumeSource", kAzureDiskVolumeSourceFields,
+            "AzureDiskVolumeSource is a disk of Azure; not supported by Coracle yet."}
+        .with_strict_rules(check_azure_disk);
 constinit const Message kAzureFileVolumeSource{
     "io.k8s.api.core.v1.AzureFileVolumeSource", kAzureFileVolumeSourceFields,
     "AzureFileVolumeSource is a file share of Azure; not supported by Coracle yet."};
-constinit const Message kCSIVolumeSource{
-    "io.k8s.api.core.v1.CSIVolumeSource", kCSIVolumeSourceFields,
-    "CSIVolumeSource is a volume made by a CSI driver; no node has one yet."};
+constinit const Message kCSIVolumeSource =
+    Message{"io.k8s.api.core.v1.CSIVolumeSource", kCSIVolumeSourceFields,
+            "CSIVolumeSource is a volume made by a CSI driver; no node has one yet."}
+        .with_strict_rules(check_csi_source);
 constinit const Message kCephFSVolumeSource{
     "io.k8s.api.core.v1.CephFSVolumeSource", kCephFSVolumeSourceFields,
     "CephFSVolumeSource is a Ceph file system; not supported by Coracle yet."};
@@ -240,18 +335,22 @@ constinit const Message kEphemeralVolumeSource{"io.k8s.api.core.v1.EphemeralVolu
                                                kEphemeralVolumeSourceFields,
                                                "EphemeralVolumeSource is a claim that lives as "
                                                "long as the Pod."};
-constinit const Message kFCVolumeSource{
-    "io.k8s.api.core.v1.FCVolumeSource", kFCVolumeSourceFields,
-    "FCVolumeSource is a Fibre Channel volume; not supported by Coracle yet."};
+constinit const Message kFCVolumeSource =
+    Message{"io.k8s.api.core.v1.FCVolumeSource", kFCVolumeSourceFields,
+            "FCVolumeSource is a Fibre Channel volume; not supported by Coracle yet."}
+        .with_strict_rules(check_fibre_channel);
 constinit const Message kFlexVolumeSource{
     "io.k8s.api.core.v1.FlexVolumeSource", kFlexVolumeSourceFields,
     "FlexVolumeSource is a volume of a FlexVolume driver; not supported by Coracle yet."};
-constinit const Message kFlockerVolumeSource{
-    "io.k8s.api.core.v1.FlockerVolumeSource", kFlockerVolumeSourceFields,
-    "FlockerVolumeSource is a Flocker volume; not supported by Coracle yet."};
-constinit const Message kGCEPersistentDiskVolumeSource{
-    "io.k8s.api.core.v1.GCEPersistentDiskVolumeSource", kGCEPersistentDiskVolumeSourceFields,
-    "GCEPersistentDiskVolumeSource is a disk of Google Cloud; not supported by Coracle yet."};
+constinit const Message kFlockerVolumeSource =
+    Message{"io.k8s.api.core.v1.FlockerVolumeSource", kFlockerVolumeSourceFields,
+            "FlockerVolumeSource is a Flocker volume; not supported by Coracle yet."}
+        .with_strict_rules(check_flocker);
+constinit const Message kGCEPersistentDiskVolumeSource =
+    Message{
+        "io.k8s.api.core.v1.GCEPersistentDiskVolumeSource", kGCEPersistentDiskVolumeSourceFields,
+        "GCEPersistentDiskVolumeSource is a disk of Google Cloud; not supported by Coracle yet."}
+        .with_strict_rules(check_gce_persistent_disk_source);
 constinit const Message kGitRepoVolumeSource{
     "io.k8s.api.core.v1.GitRepoVolumeSource", kGitRepoVolumeSourceFields,
     "GitRepoVolumeSource is the files of a Git repository; not supported by Coracle yet."};
@@ -261,25 +360,31 @@ constinit const Message kGlusterfsVolumeSource{
 constinit const Message kISCSIVolumeSource{
     "io.k8s.api.core.v1.ISCSIVolumeSource", kISCSIVolumeSourceFields,
     "ISCSIVolumeSource is an iSCSI disk; not supported by Coracle yet."};
-constinit const Message kImageVolumeSource{
-    "io.k8s.api.core.v1.ImageVolumeSource", kImageVolumeSourceFields,
-    "ImageVolumeSource is the files of an image, read-only."};
-constinit const Message kNFSVolumeSource{"io.k8s.api.core.v1.NFSVolumeSource",
-                                         kNFSVolumeSourceFields,
-                                         "NFSVolumeSource is an NFS export."};
+constinit const Message kImageVolumeSource =
+    Message{"io.k8s.api.core.v1.ImageVolumeSource", kImageVolumeSourceFields,
+            "ImageVolumeSource is the files of an image, read-only."}
+        .with_strict_rules(check_image_source);
+constinit const Message kNFSVolumeSource =
+    Message{"io.k8s.api.core.v1.NFSVolumeSource", kNFSVolumeSourceFields,
+            "NFSVolumeSource is an NFS export."}
+        .with_strict_rules(check_nfs_source);
 constinit const Message kPersistentVolumeClaimVolumeSource{
     "io.k8s.api.core.v1.PersistentVolumeClaimVolumeSource",
     kPersistentVolumeClaimVolumeSourceFields,
     "PersistentVolumeClaimVolumeSource names a claim on storage."};
-constinit const Message kPhotonPersistentDiskVolumeSource{
-    "io.k8s.api.core.v1.PhotonPersistentDiskVolumeSource", kPhotonPersistentDiskVolumeSourceFields,
-    "PhotonPersistentDiskVolumeSource is a Photon disk; not supported by Coracle yet."};
-constinit const Message kPortworxVolumeSource{
-    "io.k8s.api.core.v1.PortworxVolumeSource", kPortworxVolumeSourceFields,
-    "PortworxVolumeSource is a Portworx volume; not supported by Coracle yet."};
-constinit const Message kQuobyteVolumeSource{
-    "io.k8s.api.core.v1.QuobyteVolumeSource", kQuobyteVolumeSourceFields,
-    "QuobyteVolumeSource is a Quobyte volume; not supported by Coracle yet."};
+constinit const Message kPhotonPersistentDiskVolumeSource =
+    Message{"io.k8s.api.core.v1.PhotonPersistentDiskVolumeSource",
+            kPhotonPersistentDiskVolumeSourceFields,
+            "PhotonPersistentDiskVolumeSource is a Photon disk; not supported by Coracle yet."}
+        .with_strict_rules(check_photon_persistent_disk_source);
+constinit const Message kPortworxVolumeSource =
+    Message{"io.k8s.api.core.v1.PortworxVolumeSource", kPortworxVolumeSourceFields,
+            "PortworxVolumeSource is a Portworx volume; not supported by Coracle yet."}
+        .with_strict_rules(check_portworx_source);
+constinit const Message kQuobyteVolumeSource =
+    Message{"io.k8s.api.core.v1.QuobyteVolumeSource", kQuobyteVolumeSourceFields,
+            "QuobyteVolumeSource is a Quobyte volume; not supported by Coracle yet."}
+        .with_strict_rules(check_quobyte);
 constinit const Message kRBDVolumeSource{
     "io.k8s.api.core.v1.RBDVolumeSource", kRBDVolumeSourceFields,
     "RBDVolumeSource is a Ceph block device; not supported by Coracle yet."};
@@ -289,11 +394,14 @@ constinit const Message kScaleIOVolumeSource{
 constinit const Message kStorageOSVolumeSource{
     "io.k8s.api.core.v1.StorageOSVolumeSource", kStorageOSVolumeSourceFields,
     "StorageOSVolumeSource is a StorageOS volume; not supported by Coracle yet."};
-constinit const Message kVsphereVirtualDiskVolumeSource{
-    "io.k8s.api.core.v1.VsphereVirtualDiskVolumeSource", kVsphereVirtualDiskVolumeSourceFields,
-    "VsphereVirtualDiskVolumeSource is a vSphere disk; not supported by Coracle yet."};
-constinit const Message kPersistentVolumeClaimSpec{"io.k8s.api.core.v1.PersistentVolumeClaimSpec",
-                                                   kPersistentVolumeClaimSpecFields,
-                                                   "PersistentVolumeClaimSpec asks for storage."};
+constinit const Message kVsphereVirtualDiskVolumeSource =
+    Message{"io.k8s.api.core.v1.VsphereVirtualDiskVolumeSource",
+            kVsphereVirtualDiskVolumeSourceFields,
+            "VsphereVirtualDiskVolumeSource is a vSphere disk; not supported by Coracle yet."}
+        .with_strict_rules(check_vsphere_virtual_disk_source);
+constinit const Message kPersistentVolumeClaimSpec =
+    Message{"io.k8s.api.core.v1.PersistentVolumeClaimSpec", kPersistentVolumeClaimSpecFields,
+            "PersistentVolumeClaimSpec asks for storage."}
+        .with_strict_rules(check_claim_sources);
 
 }  // namespace coracle::api

@@ -3,6 +3,7 @@
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "base/bytes.h"
 
@@ -11,12 +12,17 @@ namespace {
 
 constexpr std::string_view kGroup = "rbac.authorization.k8s.io";
 
+void check_role_ref(const Members& of) {
+  of.check("name", check_path_segment);
+}
+
 constexpr Field kRoleRefFields[] = {
     text("apiGroup", 1).otherwise("\"rbac.authorization.k8s.io\""),
     text("kind", 2).listed().about("Role or ClusterRole."),
     text("name", 3).listed().about("Name of the role."),
 };
-constexpr Message kRoleRef{"io.k8s.api.rbac.v1.RoleRef", kRoleRefFields};
+constexpr Message kRoleRef =
+    Message{"io.k8s.api.rbac.v1.RoleRef", kRoleRefFields}.with_strict_rules(check_role_ref);
 
 constexpr Field kSubjectFields[] = {
     text("kind", 1).listed().about("User, Group or ServiceAccount."),

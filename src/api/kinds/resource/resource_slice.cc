@@ -7,6 +7,7 @@
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/members.h"
 #include "api/kinds/resource/messages.h"
 #include "api/kinds/storage/csi.h"
 #include "api/meta.h"
@@ -177,6 +178,10 @@ constexpr Field kResourcePoolFields[] = {
 };
 constexpr Message kResourcePool{"io.k8s.api.resource.v1.ResourcePool", kResourcePoolFields};
 
+void check_resource_slice_spec(const Members& of) {
+  if (!of["allNodes"].boolean(true)) of.invalid("allNodes", "must be either unset or set to true");
+}
+
 constexpr Field kResourceSliceSpecFields[] = {
     text("driver", 1).required().must(check_driver_name).about("Who publishes the devices."),
     object("pool", 2, kResourcePool).listed().otherwise("{}").about("The pool it is part of."),
@@ -187,8 +192,9 @@ constexpr Field kResourceSliceSpecFields[] = {
     boolean("perDeviceNodeSelection", 7).must(not_yet),
     list("sharedCounters", 8, kCounterSet).must(not_yet),
 };
-constexpr Message kResourceSliceSpec{"io.k8s.api.resource.v1.ResourceSliceSpec",
-                                     kResourceSliceSpecFields};
+constexpr Message kResourceSliceSpec =
+    Message{"io.k8s.api.resource.v1.ResourceSliceSpec", kResourceSliceSpecFields}.with_strict_rules(
+        check_resource_slice_spec);
 
 constexpr Field kResourceSliceFields[] = {
     kKindField,

@@ -2,6 +2,7 @@
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -9,18 +10,30 @@
 namespace coracle::api {
 namespace {
 
+void check_topology_selector_label_requirement(const Members& of) {
+  of.require("values");
+  of.check("key", check_qualified_name);
+}
+
 constexpr Field kTopologySelectorLabelRequirementFields[] = {
     text("key", 1).required(),
     list_of("values", 2, Type::kString).required(),
 };
-constexpr Message kTopologySelectorLabelRequirement{
-    "io.k8s.api.core.v1.TopologySelectorLabelRequirement", kTopologySelectorLabelRequirementFields};
+constexpr Message kTopologySelectorLabelRequirement =
+    Message{"io.k8s.api.core.v1.TopologySelectorLabelRequirement",
+            kTopologySelectorLabelRequirementFields}
+        .with_strict_rules(check_topology_selector_label_requirement);
+
+void check_topology_selector_term(const Members& of) {
+  of.require("matchLabelExpressions");
+}
 
 constexpr Field kTopologySelectorTermFields[] = {
     list("matchLabelExpressions", 1, kTopologySelectorLabelRequirement),
 };
-constexpr Message kTopologySelectorTerm{"io.k8s.api.core.v1.TopologySelectorTerm",
-                                        kTopologySelectorTermFields};
+constexpr Message kTopologySelectorTerm =
+    Message{"io.k8s.api.core.v1.TopologySelectorTerm", kTopologySelectorTermFields}
+        .with_strict_rules(check_topology_selector_term);
 
 constexpr Field kStorageClassFields[] = {
     kKindField,

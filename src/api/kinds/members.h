@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What the rules for one type of the API are written with.
+// What the strict rules of a type (Message::strict_rules) are written with.
 #pragma once
 
-#include <span>
 #include <string>
 #include <string_view>
 
@@ -46,13 +45,12 @@ void check_label_value(json::Node value, std::string_view path, Errors& errors);
 void check_amount(json::Node quantity, std::string_view path, Errors& errors);      // not negative
 void check_prefixed_path(json::Node value, std::string_view path, Errors& errors);  // a.org/b
 
-struct TypeRule {
-  Words type;  // the last part of Message::definition
-  void (*check)(const Members& of);
-};
-std::span<const TypeRule> workload_rules();
-std::span<const TypeRule> storage_rules();
-std::span<const TypeRule> cluster_rules();
-std::span<const TypeRule> extension_rules();
+// Checks and strict rules that several types share.
+void check_scale_target(const Members& spec);
+void check_byte_range(json::Node value, std::string_view path, Errors& errors);
+void check_app_protocol(const Members& port);
+void check_kind_word(json::Node name, std::string_view path, Errors& errors);
+void check_policy_name(const Members& binding);
+void check_service_reference(const Members& of);
 
 }  // namespace coracle::api

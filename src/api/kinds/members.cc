@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "api/kinds/client_rules/members.h"
+#include "api/kinds/members.h"
 
 #include "api/kinds/checks.h"
 #include "api/schema/processing.h"
@@ -96,6 +96,37 @@ void check_prefixed_path(json::Node value, std::string_view path, Errors& errors
     return errors.invalid(path, value, "must be a domain-prefixed path (such as \"acme.io/foo\")");
   const std::string problem = dns1123_subdomain_problem(text.substr(0, slash));
   if (!problem.empty()) errors.invalid(path, text.substr(0, slash), problem);
+}
+
+void check_scale_target(const Members& spec) {
+  const Members target = spec.below("scaleTargetRef");
+  const bool has_group = target["apiVersion"].string().find('/') != std::string_view::npos;
+  if (!has_group && target["kind"].string() != "ReplicationController")
+    target.invalid("apiVersion", "apiVersion must specify API group");
+}
+
+// Of a LUN or a partition.
+void check_byte_range(json::Node value, std::string_view path, Errors& errors) {
+  if (value.integer() < 0 || value.integer() > 255)
+    errors.invalid(path, value, "must be between 0 and 255, inclusive");
+}
+
+void check_app_protocol(const Members& port) {
+  port.check("appProtocol", check_qualified_name);
+}
+
+void check_kind_word(json::Node name, std::string_view path, Errors& errors) {
+  const std::string problem = dns1035_label_problem(lower_case(name.string()));
+  if (!problem.empty())
+    errors.invalid(path, name, "may have mixed case, but should otherwise match: " + problem);
+}
+
+void check_policy_name(const Members& binding) {
+  binding.check("policyName", check_subdomain_name);
+}
+
+void check_service_reference(const Members& of) {
+  of.check("port", is_port);
 }
 
 }  // namespace coracle::api

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The checks that apply only to API clients. tests/beside compares them with kube-apiserver's.
-#include <set>
-
 #include <gtest/gtest.h>
 
-#include "api/kinds/client_rules/members.h"
 #include "api/protobuf/protobuf_answer.h"
 #include "tests/unit/apiserver/bench.h"
 
@@ -48,28 +45,7 @@ std::string_view first_field(Answer& answer) {
   return answer.json()["details"]["causes"].first()["field"].string();
 }
 
-void collect_type_names(const api::Message& message, std::set<std::string_view>& definitions) {
-  if (!definitions.insert(message.definition).second) return;
-  for (const api::Field& field : message.fields) {
-    if (field.message != nullptr) collect_type_names(*field.message, definitions);
-  }
-}
-
-TEST(ClientRules, EachNamesAnotherTypeOfTheApi) {
-  std::set<std::string_view> definitions;
-  for (const api::Kind* kind : api::all_kinds())
-    collect_type_names(*kind->message, definitions);
-  std::set<std::string_view> types;
-  for (const std::string_view definition : definitions)
-    types.insert(definition.substr(definition.rfind('.') + 1));
-  for (const auto rules : {api::workload_rules(), api::storage_rules(), api::cluster_rules(),
-                           api::extension_rules()}) {
-    for (const api::TypeRule& rule : rules)
-      EXPECT_EQ(types.erase(rule.type), 1u) << std::string_view(rule.type);
-  }
-}
-
-TEST(ClientRules, RefuseANewObjectAndNameTheField) {
+TEST(StrictRules, RefuseANewObjectAndNameTheField) {
   struct Refusal {
     std::string_view path;
     std::string body;
@@ -111,7 +87,7 @@ TEST(ClientRules, RefuseANewObjectAndNameTheField) {
   }
 }
 
-TEST(ClientRules, RefuseAnEmptyChoiceInProtobufToo) {
+TEST(StrictRules, RefuseAnEmptyChoiceInProtobufToo) {
   Bench bench;
   const auto create = [&](std::string_view path, std::string_view json) {
     return bench.call({.method = "POST",
@@ -127,7 +103,7 @@ TEST(ClientRules, RefuseAnEmptyChoiceInProtobufToo) {
             "spec.minAvailable");
 }
 
-TEST(ClientRules, CoverStatuses) {
+TEST(StrictRules, CoverStatuses) {
   Bench bench;
   ASSERT_EQ(bench.create(kPods, pod("a"))->status, 201);
   auto answer = bench.merge(join({kPods, "/a/status"}), R"({"status":{"conditions":[{}]}})");
@@ -136,7 +112,7 @@ TEST(ClientRules, CoverStatuses) {
   EXPECT_EQ(first_field(*answer), "status.qosClass") << answer->body;
 }
 
-TEST(ClientRules, RefuseAnUpdateOnlyForTheErrorsThatItAdds) {
+TEST(StrictRules, RefuseAnUpdateOnlyForTheErrorsThatItAdds) {
   constexpr std::string_view kWrong = R"({"name":"a","csi":{"driver":""}})";
   Bench bench;
   store_template(bench, kWrong);
@@ -150,7 +126,7 @@ TEST(ClientRules, RefuseAnUpdateOnlyForTheErrorsThatItAdds) {
   EXPECT_EQ(put(kWrong), 422);
 }
 
-TEST(ClientRules, LetAnObjectWithMoreErrorsThanAreListedBeUpdated) {
+TEST(StrictRules, LetAnObjectWithMoreErrorsThanAreListedBeUpdated) {
   std::string volumes = R"({"name":"first"})";
   for (int i = 0; i < 100; ++i)
     volumes += join({R"(,{"name":"v)", std::to_string(i), R"(","csi":{"driver":"_)",
@@ -165,7 +141,7 @@ TEST(ClientRules, LetAnObjectWithMoreErrorsThanAreListedBeUpdated) {
 }
 
 // The default has replaced the "" in what is stored.
-TEST(ClientRules, LetAManifestWithAnEmptyChoiceApplyAgain) {
+TEST(StrictRules, LetAManifestWithAnEmptyChoiceApplyAgain) {
   constexpr std::string_view kEmptyMode =
       R"({"name":"a","ephemeral":{"volumeClaimTemplate":{"spec":{"volumeMode":"",)"
       R"("accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Mi"}}}}}})";
