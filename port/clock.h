@@ -6,6 +6,7 @@
 
 #include <memory>
 
+#include "base/list.h"
 #include "base/time.h"
 
 namespace coracle::port {
@@ -31,12 +32,43 @@ class Timer {
 
 // Called once at the end of the loop turn in which it was asked for, after all inputs of the turn:
 // the place for batched work (one log append for all proposals, one pass of the reactors).
+// Destroying it cancels the request.
 class TurnEnd {
  public:
+  void cancel_turn_end() { request_.unlink(); }
   virtual void on_turn_end() = 0;
 
  protected:
   ~TurnEnd() = default;
+
+ private:
+  friend class TurnEnds;
+  struct TurnRequest : Link<TurnRequest> {
+    TurnEnd* owner = nullptr;
+  };
+  TurnRequest request_;
+};
+
+// The requests that an implementation of Clock has received.
+class TurnEnds {
+ public:
+  bool empty() const { return requests_.empty(); }
+  void add(TurnEnd& what) {
+    what.request_.owner = &what;
+    if (!what.request_.linked()) requests_.push_back(what.request_);
+  }
+  // One that asks again waits for the next call, so it cannot starve the inputs.
+  void run() {
+    List<TurnEnd::TurnRequest> due;
+    due.splice(requests_);
+    while (TurnEnd::TurnRequest* request = due.front()) {
+      request->unlink();
+      request->owner->on_turn_end();
+    }
+  }
+
+ private:
+  List<TurnEnd::TurnRequest> requests_;
 };
 
 // What a daemon knows about the date beyond its machine's clock: cluster/time/cluster_time.h.
@@ -75,8 +107,7 @@ class Clock {
     floor_set_ = now();
   }
   virtual std::unique_ptr<Timer> timer(Alarm& alarm) = 0;
-  virtual void at_turn_end(TurnEnd& what) = 0;      // asking twice in a turn is asking once
-  virtual void cancel_turn_end(TurnEnd& what) = 0;  // before `what` is destroyed
+  virtual void at_turn_end(TurnEnd& what) = 0;  // asking twice in a turn is asking once
 
  private:
   TimeSource* source_ = nullptr;

@@ -13,7 +13,6 @@ class LoopClock : public port::Clock {
   Wall wall() const override;
   std::unique_ptr<port::Timer> timer(port::Alarm& alarm) override;
   void at_turn_end(port::TurnEnd& what) override { loop_.at_turn_end(what); }
-  void cancel_turn_end(port::TurnEnd& what) override { loop_.cancel_turn_end(what); }
 
  private:
   Loop& loop_;

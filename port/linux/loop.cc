@@ -59,7 +59,7 @@ void Loop::on_prepare(uv_prepare_t* handle) noexcept {
   constexpr Duration kLongTurn = milliseconds(5);
   Loop* loop = static_cast<Loop*>(handle->data);
   if (loop->now() - loop->polled_at_ < kLongTurn)
-    loop->run_turn_ends();
+    loop->turn_ends_.run();
   else if (!loop->turn_ends_.empty())
     loop->stay_awake();
   loop->end_measured_turn();
@@ -71,7 +71,7 @@ void Loop::on_check(uv_check_t* handle) noexcept {
   Loop* loop = static_cast<Loop*>(handle->data);
   loop->turns_++;
   loop->polled_at_ = loop->now();
-  loop->run_turn_ends();
+  loop->turn_ends_.run();
 }
 
 void Loop::measure_turns() {
@@ -109,26 +109,8 @@ void Loop::run_deferred() {
 }
 
 void Loop::at_turn_end(port::TurnEnd& what) {
-  if (std::ranges::find(turn_ends_, &what) != turn_ends_.end()) return;
-  turn_ends_.push_back(&what);
+  turn_ends_.add(what);
   stay_awake();
-}
-
-void Loop::cancel_turn_end(port::TurnEnd& what) {
-  std::replace(turn_ends_running_.begin(), turn_ends_running_.end(), &what,
-               static_cast<port::TurnEnd*>(nullptr));
-  std::erase(turn_ends_, &what);
-}
-
-// What is asked for meanwhile belongs to the next turn, which starts without sleeping: a turn end
-// that always asks again cannot starve input.
-void Loop::run_turn_ends() {
-  if (turn_ends_.empty()) return;
-  turn_ends_running_.swap(turn_ends_);
-  for (size_t i = 0; i < turn_ends_running_.size(); i++) {
-    if (turn_ends_running_[i] != nullptr) turn_ends_running_[i]->on_turn_end();
-  }
-  turn_ends_running_.clear();
 }
 
 }  // namespace coracle::port_linux

@@ -53,7 +53,6 @@ class Loop {
   void measure_turns();  // their CPU time, for the metrics
   void defer(Deferred& what);
   void at_turn_end(port::TurnEnd& what);
-  void cancel_turn_end(port::TurnEnd& what);
 
   // Shared by all readers: bytes are handed to the listener before the next read.
   uv_buf_t read_buffer() {
@@ -66,7 +65,6 @@ class Loop {
   static void on_prepare(uv_prepare_t* handle) noexcept;
   static void on_check(uv_check_t* handle) noexcept;
   void run_deferred();
-  void run_turn_ends();
   void stay_awake();
   void end_measured_turn();
 
@@ -76,8 +74,7 @@ class Loop {
   uv_check_t check_;
   std::array<List<Deferred>, 2> deferred_;
   size_t deferred_now_ = 0;
-  std::vector<port::TurnEnd*> turn_ends_;
-  std::vector<port::TurnEnd*> turn_ends_running_;
+  port::TurnEnds turn_ends_;
   SleepListener* sleep_listener_ = nullptr;
   uint64_t turns_ = 0;
   Mono polled_at_;

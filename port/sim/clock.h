@@ -17,7 +17,6 @@ class SimClock : public port::Clock {
   Wall wall() const override { return Wall{now().ns} + wall_offset_; }
   std::unique_ptr<port::Timer> timer(port::Alarm& alarm) override;
   void at_turn_end(port::TurnEnd& what) override { timeline_.at_turn_end(what); }
-  void cancel_turn_end(port::TurnEnd& what) override { timeline_.cancel_turn_end(what); }
 
   // That passes in the world while so much passes here, rounded up.
   int64_t world_time(int64_t ns) const {

@@ -36,7 +36,7 @@ bool Timeline::step() {
     event->scheduled_ = false;
     event->fire();
   }
-  run_turn_ends();
+  turn_ends_.run();
   return true;
 }
 
@@ -50,22 +50,7 @@ void Timeline::skip_to(Mono at) {
 }
 
 void Timeline::at_turn_end(port::TurnEnd& what) {
-  if (std::find(turn_ends_.begin(), turn_ends_.end(), &what) != turn_ends_.end()) return;
-  turn_ends_.push_back(&what);
-}
-
-void Timeline::cancel_turn_end(port::TurnEnd& what) {
-  std::replace(turn_ends_running_.begin(), turn_ends_running_.end(), &what,
-               static_cast<port::TurnEnd*>(nullptr));
-  std::erase(turn_ends_, &what);
-}
-
-void Timeline::run_turn_ends() {
-  turn_ends_running_.swap(turn_ends_);
-  for (size_t i = 0; i < turn_ends_running_.size(); i++) {
-    if (turn_ends_running_[i] != nullptr) turn_ends_running_[i]->on_turn_end();
-  }
-  turn_ends_running_.clear();
+  turn_ends_.add(what);
 }
 
 }  // namespace coracle::port_sim

@@ -47,18 +47,15 @@ class Timeline {
   uint64_t turns() const { return turns_; }
 
   void at_turn_end(port::TurnEnd& what);
-  void cancel_turn_end(port::TurnEnd& what);
 
  private:
   friend class Event;
-  void run_turn_ends();
 
   Mono now_{1'000'000'000};
   uint64_t sequence_ = 0;
   uint64_t turns_ = 0;
   std::map<std::pair<int64_t, uint64_t>, Event*> events_;
-  std::vector<port::TurnEnd*> turn_ends_;
-  std::vector<port::TurnEnd*> turn_ends_running_;
+  port::TurnEnds turn_ends_;
 };
 
 }  // namespace coracle::port_sim

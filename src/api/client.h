@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// How reactors (controllers, scheduler, proxy, node) see the cluster: State to read, Feed to be
-// woken, Client to write. On a server all three are served in process from the applied state; an
+// How reactors (controllers, scheduler, proxy, node) see the cluster: State to read, and Client to
+// subscribe and to write. On a server both are served in process from the applied state; an
 // agent serves them over one connection.
 #pragma once
 
@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "api/object.h"
+#include "base/callback.h"
 #include "base/result.h"
 #include "base/time.h"
 
@@ -100,13 +101,7 @@ struct Change {
 };
 
 // Called for every change, in version order, once each, after it is visible in State.
-class Feed {
- public:
-  virtual void on_change(const Change& change) = 0;
-
- protected:
-  ~Feed() = default;
-};
+using ChangeCallback = Callback<const Change&>;
 
 enum class CallVerb : uint8_t {
   kCreate,
@@ -130,26 +125,19 @@ struct Call {
   Propagation propagation = Propagation::kDefault;
 };
 
-class Caller {
- public:
-  // `token` is the one given to submit. The object as stored (deleted: its last state).
-  virtual void on_answer(uint64_t token, Result<ObjectRef> answer) = 0;
-
- protected:
-  ~Caller() = default;
-};
+// Receives the object as stored; after a deletion, its last state.
+using AnswerCallback = Callback<Result<ObjectRef>>;
+inline void ignore_answer(const Result<ObjectRef>&) {}
 
 class Client {
  public:
   virtual const State& state() const = 0;
-  virtual void subscribe(Feed& feed) = 0;
-  virtual void unsubscribe(Feed& feed) = 0;
-  // Never answers from inside the call.
-  virtual void submit(Call call, Caller& caller, uint64_t token) = 0;
-  virtual void forget(Caller& caller) = 0;  // before `caller` is destroyed: its answers are dropped
+  virtual Handle subscribe(ChangeCallback on_change) = 0;
+  // Never answers from inside the call. A cancelled call may still take effect.
+  virtual Handle submit(Call call, AnswerCallback done) = 0;
   // "address:port" at which this node reaches a server if it cannot reach the servers' own
-  // addresses, and otherwise empty. When it changes, feeds get the EndpointSlice default/kubernetes
-  // again.
+  // addresses, and otherwise empty. When it changes, subscribers get the EndpointSlice
+  // default/kubernetes again.
   virtual std::string_view forwarded_server() const { return {}; }
 
  protected:

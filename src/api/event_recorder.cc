@@ -73,12 +73,11 @@ void forget(std::vector<T>& all, T& one) {
 
 class EventRecorder::State {
  public:
-  State(Client& to, port::Clock& with, port::Random& from, EventSource named, Caller& by)
+  State(Client& to, port::Clock& with, port::Random& from, EventSource named)
       : client(to),
         clock(with),
         random(from),
-        source(std::move(named)),
-        caller(by) {}
+        source(std::move(named)) {}
 
   void record(const Object& about,
               std::string_view type,
@@ -134,7 +133,7 @@ class EventRecorder::State {
   port::Clock& clock;
   port::Random& random;
   EventSource source;
-  Caller& caller;
+  Handle calls;
 
  private:
   bool allows(const Object& about, std::string_view type) {
@@ -261,7 +260,10 @@ class EventRecorder::State {
       call.verb = CallVerb::kCreate;
       call.body = creation(event);
     }
-    client.submit(std::move(call), caller, event.pending->token);
+    calls += client.submit(std::move(call),
+                           [this, token = event.pending->token](const Result<ObjectRef>& answer) {
+                             on_answer(token, answer);
+                           });
   }
 
   std::vector<Remembered> remembered_;
@@ -278,12 +280,9 @@ EventRecorder::EventRecorder(Client& client,
                              port::Clock& clock,
                              port::Random& random,
                              EventSource source)
-    : state_(std::make_unique<State>(
-          client, clock, random, std::move(source), static_cast<Caller&>(*this))) {}
+    : state_(std::make_unique<State>(client, clock, random, std::move(source))) {}
 
-EventRecorder::~EventRecorder() {
-  state_->client.forget(*this);
-}
+EventRecorder::~EventRecorder() = default;
 
 void EventRecorder::normal(const Object& about,
                            std::string_view reason,
@@ -297,10 +296,6 @@ void EventRecorder::warning(const Object& about,
                             std::string_view message,
                             std::string_view field_path) {
   state_->record(about, "Warning", reason, message, field_path);
-}
-
-void EventRecorder::on_answer(uint64_t token, Result<ObjectRef> answer) {
-  state_->on_answer(token, answer);
 }
 
 }  // namespace coracle::api

@@ -19,7 +19,7 @@ struct EventSource {
   std::string host;       // node name; may be empty
 };
 
-class EventRecorder final : Caller {
+class EventRecorder final {
  public:
   EventRecorder(Client& client, port::Clock& clock, port::Random& random, EventSource source);
   ~EventRecorder();
@@ -33,7 +33,6 @@ class EventRecorder final : Caller {
                std::string_view field_path = {});
 
  private:
-  void on_answer(uint64_t token, Result<ObjectRef> answer) override;
   class State;
   std::unique_ptr<State> state_;
 };

@@ -12,13 +12,13 @@ void Informer::start(std::vector<const Kind*> kinds) {
   kinds_ = std::move(kinds);
   told_ = {};
   read_.clear();
-  client_.subscribe(*this);
+  subscription_ = client_.subscribe({this, &Informer::on_change});
   clock_.at_turn_end(*this);
 }
 
 void Informer::stop() {
-  client_.unsubscribe(*this);
-  clock_.cancel_turn_end(*this);
+  subscription_.cancel();
+  cancel_turn_end();
 }
 
 void Informer::on_turn_end() {

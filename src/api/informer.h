@@ -17,8 +17,9 @@
 
 namespace coracle::api {
 
-class Informed : public Feed {
+class Informed {
  public:
+  virtual void on_change(const Change& change) = 0;
   virtual void on_found(const ObjectRef& object) = 0;  // it was there already
   virtual void on_synced() = 0;                        // so much for that
 
@@ -26,13 +27,13 @@ class Informed : public Feed {
   ~Informed() = default;
 };
 
-class Informer final : Feed, Visitor, port::TurnEnd {
+class Informer final : Visitor, port::TurnEnd {
  public:
   Informer(Client& client, port::Clock& clock, Informed& listener)
       : client_(client),
         clock_(clock),
         listener_(listener) {}
-  ~Informer() { stop(); }
+
   Informer(const Informer&) = delete;
   Informer& operator=(const Informer&) = delete;
 
@@ -43,7 +44,7 @@ class Informer final : Feed, Visitor, port::TurnEnd {
 
  private:
   using Place = std::pair<size_t, std::string>;  // in kinds_, storage key
-  void on_change(const Change& change) override;
+  void on_change(const Change& change);
   void on_turn_end() override;
   bool visit(const ObjectRef& object) override;
 
@@ -54,6 +55,7 @@ class Informer final : Feed, Visitor, port::TurnEnd {
   Place told_;                      // all up to here
   size_t bytes_ = 0;                // read in this turn
   std::map<Place, uint64_t> read_;  // where each turn came to, and the version of the state then
+  Handle subscription_;
 };
 
 }  // namespace coracle::api

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/callback.h"
 #include "base/result.h"
 #include "base/time.h"
 
@@ -60,19 +61,10 @@ class UsageSource {
   ~UsageSource() = default;
 };
 
-class UsageSink {
- public:
-  virtual void on_usage(uint64_t token, Result<NodeUsage> usage) = 0;
-
- protected:
-  ~UsageSink() = default;
-};
-
 class Usages {
  public:
   // Never answers from inside the call; kUnavailable when the node cannot be reached.
-  virtual void ask_usage(const std::string& node, UsageSink& sink, uint64_t token) = 0;
-  virtual void forget(UsageSink& sink) = 0;  // before it is destroyed: its answers are dropped
+  virtual Handle ask_usage(const std::string& node, Callback<Result<NodeUsage>> done) = 0;
 
  protected:
   ~Usages() = default;

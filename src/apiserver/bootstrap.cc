@@ -154,15 +154,10 @@ class Bootstrap::Write final : public Exchange {
 };
 
 Bootstrap::Bootstrap(Parts& parts) : parts_(parts), timer_(parts.clock.timer(*this)) {
-  parts.store.subscribe(*this);
+  subscription_ += parts.store.subscribe({this, &Bootstrap::on_change});
 }
 
-Bootstrap::~Bootstrap() {
-  parts_.store.unsubscribe(*this);
-  for (const std::unique_ptr<Write>& write : writes_) {
-    if (write->waiting) parts_.store.forget(*write);
-  }
-}
+Bootstrap::~Bootstrap() = default;
 
 void Bootstrap::start() {
   steps_.clear();

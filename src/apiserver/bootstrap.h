@@ -16,7 +16,7 @@
 
 namespace coracle::apiserver {
 
-class Bootstrap final : port::Alarm, api::Feed {
+class Bootstrap final : port::Alarm {
  public:
   explicit Bootstrap(Parts& parts);
   ~Bootstrap();
@@ -41,7 +41,7 @@ class Bootstrap final : port::Alarm, api::Feed {
   void add_steps();
   void add_extension_steps();
   void next();
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void submit(Write& write);
   void on_alarm(port::Timer&) override { next(); }
   void written(Write& write, bool good);
@@ -54,6 +54,7 @@ class Bootstrap final : port::Alarm, api::Feed {
   size_t running_ = 0;
   bool failed_ = false;
   Backoff refusal_backoff_{seconds(1), minutes(10)};
+  Handle subscription_;
 };
 
 }  // namespace coracle::apiserver

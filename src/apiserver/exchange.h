@@ -112,10 +112,10 @@ class Pending {
 
 enum class Next : uint8_t { kGoOn, kDone };  // kDone: answered, streaming or waiting
 
-class Exchange : public store::Waiter {
+class Exchange {
  public:
   explicit Exchange(Pipeline& pipeline);
-  virtual ~Exchange();
+  virtual ~Exchange() = default;
   Exchange(const Exchange&) = delete;
   Exchange& operator=(const Exchange&) = delete;
 
@@ -135,24 +135,19 @@ class Exchange : public store::Waiter {
   std::unique_ptr<Stream> stream;
   std::unique_ptr<Pending> pending;  // Pipeline::go_on() ends it
   size_t stage = 0;                  // of the pipeline
-  bool waiting = false;              // a proposal is on its way
+
   Consistency consistency;
 
   // Whether what is stored here is as new as anything acknowledged before. False: the pipeline goes
   // on when it is.
   bool confirm(store::Store& store, const store::ReadOptions& options);
+  void propose(store::Store& store, store::Proposal proposal);
+  bool has_proposal() const { return proposal_.is_pending(); }
 
  private:
-  struct Confirmation final : store::ReadWaiter {
-    explicit Confirmation(Exchange& owner_in) : owner(owner_in) {}
-    void on_confirmed(Result<> outcome) override;
-    Exchange& owner;
-    store::Store* asked = nullptr;  // and not answered yet
-  };
-  void on_outcome(Result<api::Change> outcome) final;
-
   Pipeline& pipeline_;
-  Confirmation confirmation_{*this};
+  Handle confirmation_;
+  Handle proposal_;
 };
 
 }  // namespace coracle::apiserver

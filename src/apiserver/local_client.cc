@@ -86,8 +86,7 @@ class LocalClient::Calls final {
   Parts& parts() { return parts_; }
   // `adapt` changes the request before it starts.
   template <class Adapt>
-  void submit(api::Call call, api::Caller& caller, uint64_t token, Adapt adapt);
-  void forget(api::Caller& caller);
+  Handle submit(api::Call call, api::AnswerCallback done, Adapt adapt);
 
  private:
   class InProcess;
@@ -102,10 +101,9 @@ class LocalClient::Calls final {
 
 class LocalClient::Calls::InProcess final : public Exchange, public Link<InProcess> {
  public:
-  InProcess(Calls& calls, api::Caller* caller, uint64_t token)
+  InProcess(Calls& calls, api::AnswerCallback on_answer)
       : Exchange(calls.parts_.pipeline),
-        caller_(caller),
-        token_(token),
+        done(std::move(on_answer)),
         calls_(calls) {}
 
   void reply(Reply reply) override {
@@ -115,43 +113,33 @@ class LocalClient::Calls::InProcess final : public Exchange, public Link<InProce
   void fail(const Error& error, std::string_view) override { calls_.answer(*this, error); }
   void close() override { calls_.answer(*this, api::ObjectRef()); }
 
-  api::Caller* caller_;  // null once forgotten
-  const uint64_t token_;
+  api::AnswerCallback done;
 
  private:
   Calls& calls_;
 };
 
 LocalClient::Calls::~Calls() {
-  while (InProcess* exchange = running_.front()) {
-    if (exchange->waiting) parts_.store.forget(*exchange);
+  while (InProcess* exchange = running_.front())
     delete exchange;
-  }
 }
 
 template <class Adapt>
-void LocalClient::Calls::submit(api::Call call, api::Caller& caller, uint64_t token, Adapt adapt) {
-  auto* exchange = new InProcess(*this, &caller, token);
+Handle LocalClient::Calls::submit(api::Call call, api::AnswerCallback done, Adapt adapt) {
+  Handle handle = done.handle();
+  auto* exchange = new InProcess(*this, std::move(done));
   running_.push_back(*exchange);
   exchange->request.user = user_;
   exchange->request.for_leader = for_leader_;
   fill_request(exchange->request, std::move(call));
   adapt(exchange->request);
   parts_.pipeline.start_trusted(*exchange);
+  return handle;
 }
 
 void LocalClient::Calls::answer(InProcess& exchange, Result<api::ObjectRef> result) {
-  if (exchange.caller_ != nullptr)
-    answers_.add(*exchange.caller_, exchange.token_, std::move(result));
+  answers_.add(std::move(exchange.done), std::move(result));
   delete &exchange;
-}
-
-void LocalClient::Calls::forget(api::Caller& caller) {
-  for (InProcess* exchange = running_.front(); exchange != nullptr;
-       exchange = running_.next(exchange)) {
-    if (exchange->caller_ == &caller) exchange->caller_ = nullptr;
-  }
-  answers_.forget(caller);
 }
 
 LocalClient::LocalClient(ApiServer& server, LocalUser user)
@@ -166,30 +154,21 @@ const api::State& LocalClient::state() const {
   if (node_state_) return *node_state_;
   return calls_->parts().store;
 }
-void LocalClient::subscribe(api::Feed& feed) {
-  calls_->parts().store.subscribe(feed);
+Handle LocalClient::subscribe(api::ChangeCallback on_change) {
+  return calls_->parts().store.subscribe(std::move(on_change));
 }
-void LocalClient::unsubscribe(api::Feed& feed) {
-  calls_->parts().store.unsubscribe(feed);
+Handle LocalClient::submit(api::Call call, api::AnswerCallback done) {
+  return calls_->submit(std::move(call), std::move(done), [](Request&) {});
 }
-void LocalClient::submit(api::Call call, api::Caller& caller, uint64_t token) {
-  calls_->submit(std::move(call), caller, token, [](Request&) {});
-}
-void LocalClient::apply(api::Call call,
-                        std::string field_manager,
-                        api::Caller& caller,
-                        uint64_t token) {
-  calls_->submit(std::move(call), caller, token,
-                 [&](Request& request) { make_apply(request, std::move(field_manager)); });
+Handle LocalClient::apply(api::Call call, std::string field_manager, api::AnswerCallback done) {
+  return calls_->submit(std::move(call), std::move(done),
+                        [&](Request& request) { make_apply(request, std::move(field_manager)); });
 }
 
-void LocalClient::try_replacement(api::Call call, api::Caller& caller, uint64_t token) {
+Handle LocalClient::try_replacement(api::Call call, api::AnswerCallback done) {
   call.verb = api::CallVerb::kCreate;
-  calls_->submit(std::move(call), caller, token,
-                 [](Request& request) { request.options.dry_run = request.replaces = true; });
+  return calls_->submit(std::move(call), std::move(done), [](Request& request) {
+    request.options.dry_run = request.replaces = true;
+  });
 }
-void LocalClient::forget(api::Caller& caller) {
-  calls_->forget(caller);
-}
-
 }  // namespace coracle::apiserver

@@ -32,15 +32,10 @@ class LocalClient final : public api::ApplyingClient {
   void show_only_pods_of(std::string node);  // see node_state.h
 
   const api::State& state() const override;
-  void subscribe(api::Feed& feed) override;
-  void unsubscribe(api::Feed& feed) override;
-  void submit(api::Call call, api::Caller& caller, uint64_t token) override;
-  void apply(api::Call call,
-             std::string field_manager,
-             api::Caller& caller,
-             uint64_t token) override;
-  void try_replacement(api::Call call, api::Caller& caller, uint64_t token) override;
-  void forget(api::Caller& caller) override;
+  Handle subscribe(api::ChangeCallback on_change) override;
+  Handle submit(api::Call call, api::AnswerCallback done) override;
+  Handle apply(api::Call call, std::string field_manager, api::AnswerCallback done) override;
+  Handle try_replacement(api::Call call, api::AnswerCallback done) override;
 
  private:
   class Calls;

@@ -39,24 +39,16 @@ bool may_run_again(const Parts& parts, const Request& request, Code code) {
 
 Exchange::Exchange(Pipeline& pipeline) : pipeline_(pipeline) {}
 
-Exchange::~Exchange() {
-  if (confirmation_.asked != nullptr) confirmation_.asked->forget(confirmation_);
-}
-
 bool Exchange::confirm(store::Store& store, const store::ReadOptions& options) {
-  if (store.confirm(confirmation_, options)) return true;
-  confirmation_.asked = &store;
-  return false;
+  confirmation_ = store.confirm(
+      [this](Result<> outcome) { pipeline_.on_confirmed(*this, std::move(outcome)); }, options);
+  return !confirmation_.is_pending();
 }
 
-void Exchange::Confirmation::on_confirmed(Result<> outcome) {
-  asked = nullptr;
-  owner.pipeline_.on_confirmed(owner, std::move(outcome));
-}
-
-void Exchange::on_outcome(Result<api::Change> outcome) {
-  waiting = false;
-  pipeline_.on_outcome(*this, std::move(outcome));
+void Exchange::propose(store::Store& store, store::Proposal proposal) {
+  proposal_ = store.propose(std::move(proposal), [this](Result<api::Change> outcome) {
+    pipeline_.on_outcome(*this, std::move(outcome));
+  });
 }
 
 void Pipeline::begin(Exchange& exchange) {

@@ -74,7 +74,7 @@ bool leads_to_revoked_node(const api::State& state, const Request& request) {
 
 }  // namespace
 
-class ApiServer::State final : public api::Feed, public port::TurnEnd, public TimeZones {
+class ApiServer::State final : public port::TurnEnd, public TimeZones {
  public:
   State(port::Clock& clock,
         port::Random& random,
@@ -96,7 +96,7 @@ class ApiServer::State final : public api::Feed, public port::TurnEnd, public Ti
   void stop();
   std::shared_ptr<const http::Request> credential_of(const http::Request& request);
   void cut(HttpExchange& exchange, const Error& why);
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_turn_end() override;  // ends the streams whose credentials were revoked
 
   ServerOptions options;
@@ -129,6 +129,7 @@ class ApiServer::State final : public api::Feed, public port::TurnEnd, public Ti
   List<WatchResponse> watching;
   std::weak_ptr<const http::Request> last_credential;
   AuditSink* audit = nullptr;
+  Handle subscription_;
 };
 
 class ApiServer::State::HttpExchange final : public Exchange,
@@ -298,19 +299,15 @@ ApiServer::State::State(port::Clock& clock,
             policies,      outbound,    webhooks,  aggregation, meter,   custom_resources, detached,
             resident,      node_ranges, shortage},
       pipeline(parts) {
-  store.subscribe(*this);
+  subscription_ += store.subscribe({this, &State::on_change});
 }
 
 ApiServer::State::~State() {
   if (parts.disk != nullptr) cel::use_time_zones(nullptr);
-  parts.store.unsubscribe(*this);
-  parts.clock.cancel_turn_end(*this);
   while (WatchResponse* watch = watching.front())
     watch->on_gone();
-  while (HttpExchange* exchange = running.front()) {
-    if (exchange->waiting) parts.store.forget(*exchange);
+  while (HttpExchange* exchange = running.front())
     end(*exchange);
-  }
 }
 
 void ApiServer::State::begin(http::Request&& request, http::Response& response) {
@@ -348,7 +345,7 @@ void ApiServer::State::end(HttpExchange& exchange) {
 
 // Its client has left. What was proposed is seen through, for the audit log.
 void ApiServer::State::abandon(HttpExchange& exchange) {
-  if (!exchange.waiting) return end(exchange);
+  if (!exchange.has_proposal()) return end(exchange);
   exchange.charges()->leave_place();
   exchange.gone = true;
 }

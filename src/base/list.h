@@ -3,6 +3,8 @@
 // destroyed.
 #pragma once
 
+#include <utility>
+
 #include "base/assert.h"
 
 namespace coracle {
@@ -23,6 +25,15 @@ class Link {
     previous_->next_ = next_;
     next_->previous_ = previous_;
     next_ = previous_ = nullptr;
+  }
+
+  // This link, which is in no list, takes the place of `other` in its list.
+  void replace(Link& other) {
+    ASSERT(!linked());
+    if (!other.linked()) return;
+    next_ = std::exchange(other.next_, nullptr);
+    previous_ = std::exchange(other.previous_, nullptr);
+    next_->previous_ = previous_->next_ = this;
   }
 
  private:
@@ -54,6 +65,13 @@ class List {
     link.next_ = &head_;
     head_.previous_->next_ = &link;
     head_.previous_ = &link;
+  }
+  // Moves all members of `other` to the end of this list.
+  void splice(List& other) {
+    while (T* member = other.front()) {
+      static_cast<Link<T>*>(member)->unlink();
+      push_back(*member);
+    }
   }
 
  private:

@@ -47,7 +47,6 @@ size_t minus(size_t a, size_t b) {
 }  // namespace
 
 Pool::~Pool() {
-  clock_.cancel_turn_end(*this);
   for (const auto& shares : shares_)
     ASSERT(shares.empty());
 }

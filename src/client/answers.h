@@ -12,24 +12,20 @@ namespace coracle::client {
 class Answers final : port::TurnEnd {
  public:
   explicit Answers(port::Clock& clock) : clock_(clock) {}
-  ~Answers() { clock_.cancel_turn_end(*this); }
   Answers(const Answers&) = delete;
   Answers& operator=(const Answers&) = delete;
 
-  void add(api::Caller& caller, uint64_t token, Result<api::ObjectRef> result);
-  void forget(const api::Caller& caller);
+  void add(api::AnswerCallback done, Result<api::ObjectRef> result);
 
  private:
   struct Answer {
-    api::Caller* caller;  // null once forgotten
-    uint64_t token;
+    api::AnswerCallback done;
     Result<api::ObjectRef> result;
   };
   void on_turn_end() override;
 
   port::Clock& clock_;
   std::vector<Answer> waiting_;
-  std::vector<Answer> telling_;
 };
 
 }  // namespace coracle::client

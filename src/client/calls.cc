@@ -132,10 +132,9 @@ http::Request short_heartbeat() {
 
 class Calls::Running final : public http::ClientEvents {
  public:
-  Running(Calls& calls, api::Call given, api::Caller* who, uint64_t number)
+  Running(Calls& calls, api::Call given, api::AnswerCallback on_answer)
       : call(std::move(given)),
-        caller(who),
-        token(number),
+        done(std::move(on_answer)),
         calls_(calls) {}
 
   void on_head(int status, const std::vector<http::Header>&) override { status_ = status; }
@@ -149,8 +148,8 @@ class Calls::Running final : public http::ClientEvents {
   }
 
   const api::Call call;
-  api::Caller* const caller;
-  const uint64_t token;
+  api::AnswerCallback done;
+  Handle request;
   Mono until;
   bool sent = false;
 
@@ -167,19 +166,25 @@ Calls::Calls(port::Clock& clock, Witness& witness)
 
 Calls::~Calls() {
   link_down();
-  clock_.cancel_turn_end(*this);
 }
 
-void Calls::submit(api::Call call, api::Caller& caller, uint64_t token) {
+Handle Calls::submit(api::Call call, api::AnswerCallback done) {
+  Handle handle = done.handle();
+  drop_cancelled();
   if (running_.size() >= kCallsMax) {
-    return answers_.add(caller, token,
-                        fail(Code::kTooManyRequests, "too many pending API requests"));
+    answers_.add(std::move(done), fail(Code::kTooManyRequests, "too many pending API requests"));
+    return handle;
   }
-  running_.push_back(std::make_unique<Running>(*this, std::move(call), &caller, token));
+  running_.push_back(std::make_unique<Running>(*this, std::move(call), std::move(done)));
   const bool for_token = running_.back()->call.subresource == api::Subresource::kToken;
   running_.back()->until = clock_.now() + (for_token ? kTokenPatience : kPatience);
   if (channel_ != nullptr) begin(*running_.back());
   set_timer();
+  return handle;
+}
+
+void Calls::drop_cancelled() {
+  std::erase_if(running_, [](const auto& each) { return !each->done.is_pending(); });
 }
 
 // A Pod must not wait for a token that nobody could check anyway: until a server can be reached it
@@ -204,7 +209,7 @@ void Calls::begin(Running& running) {
   running.sent = true;
   running.until =
       clock_.now() + (running.call.key.kind == &api::kLease ? kLeaseAnswerMax : kAnswerMax);
-  channel_->send(std::move(*request), running);
+  running.request = channel_->send(std::move(*request), running);
 }
 
 void Calls::answered(Running& running, int status, std::string_view body) {
@@ -226,7 +231,7 @@ void Calls::ended(Running& running, Result<api::ObjectRef> result) {
         running.call.verb != api::CallVerb::kCreate)
       witness_.on_absent(running.call.key);
   }
-  answers_.add(*running.caller, running.token, std::move(result));
+  answers_.add(std::move(running.done), std::move(result));
   over_.push_back(std::move(*found));
   running_.erase(found);
   clock_.at_turn_end(*this);
@@ -236,17 +241,9 @@ void Calls::on_turn_end() {
   over_.clear();
 }
 
-void Calls::forget(api::Caller& caller) {
-  const auto of_caller = [&](const auto& each) { return each->caller == &caller; };
-  for (const auto& each : running_) {
-    if (of_caller(each) && each->sent && channel_ != nullptr) channel_->forget(*each);
-  }
-  std::erase_if(running_, of_caller);
-  answers_.forget(caller);
-}
-
 void Calls::link_up(http::Channel& channel) {
   channel_ = &channel;
+  drop_cancelled();
   std::vector<Running*> waiting;
   for (const auto& each : running_) {
     if (!each->sent) waiting.push_back(each.get());
@@ -268,12 +265,13 @@ void Calls::set_timer() {
 }
 
 void Calls::on_alarm(port::Timer&) {
+  drop_cancelled();
   std::vector<Running*> late;
   for (const auto& each : running_) {
     if (each->until <= clock_.now()) late.push_back(each.get());
   }
   for (Running* each : late) {
-    if (each->sent && channel_ != nullptr) channel_->forget(*each);
+    each->request.cancel();
     ended(*each, each->sent ? fail(Code::kTimeout, "request timed out") : answer_offline(*each));
   }
   set_timer();

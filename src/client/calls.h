@@ -32,8 +32,7 @@ class Calls final : port::TurnEnd, port::Alarm {
   Calls(const Calls&) = delete;
   Calls& operator=(const Calls&) = delete;
 
-  void submit(api::Call call, api::Caller& caller, uint64_t token);
-  void forget(api::Caller& caller);
+  Handle submit(api::Call call, api::AnswerCallback done);
   void link_up(http::Channel& channel);
   void link_down();
 
@@ -46,6 +45,7 @@ class Calls final : port::TurnEnd, port::Alarm {
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
   void set_timer();
+  void drop_cancelled();
 
   port::Clock& clock_;
   Witness& witness_;

@@ -33,7 +33,7 @@ PolicyPeers::PolicyPeers(const Context& context, std::string path)
       path_(std::move(path)),
       run_(context.clock.timer(*this)),
       save_(context.clock, *this) {
-  context_.client.subscribe(*this);
+  subscription_ += context_.client.subscribe({this, &PolicyPeers::on_change});
   api::for_each(context_.client.state(), api::kNetworkPolicy, {},
                 [this](const api::ObjectRef&) { ++policies_; });
   if (policies_ == 0) return;
@@ -46,7 +46,6 @@ PolicyPeers::PolicyPeers(const Context& context, std::string path)
 }
 
 PolicyPeers::~PolicyPeers() {
-  context_.client.unsubscribe(*this);
   stop_watching();
 }
 
@@ -107,9 +106,6 @@ void PolicyPeers::run() {
 }
 
 void PolicyPeers::stop_watching() {
-  for (const auto& each : reflectors_) {
-    if (channel_ != nullptr) each->forget(*channel_);
-  }
   reflectors_.clear();
 }
 
@@ -162,8 +158,7 @@ void PolicyPeers::remove_unconfirmed(const api::Kind& kind) {
 
 void PolicyPeers::publish(const std::optional<api::Change>& change) {
   if (!change) return;
-  for (api::Feed* feed : feeds_)
-    feed->on_change(*change);
+  feeds_.notify(*change);
   if (path_.empty()) return;
   save_.save_within(&change->after->kind() == &api::kNamespace ? kSavePeersSoon : kSavePeersLater);
 }

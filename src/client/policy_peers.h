@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/subscribers.h"
 #include "client/peer_cache.h"
 #include "client/reflector.h"
 #include "client/save_timer.h"
@@ -16,7 +17,7 @@
 
 namespace coracle::client {
 
-class PolicyPeers final : public api::Client, api::Feed, Reflected, port::Alarm {
+class PolicyPeers final : public api::Client, Reflected, port::Alarm {
  public:
   struct Context {
     api::Client& client;  // has the NetworkPolicies, and takes the writes
@@ -35,15 +36,15 @@ class PolicyPeers final : public api::Client, api::Feed, Reflected, port::Alarm 
   void use_channel(http::Channel* channel, bool must_list_again);
 
   const api::State& state() const override { return cache_; }
-  void subscribe(api::Feed& feed) override { feeds_.push_back(&feed); }
-  void unsubscribe(api::Feed& feed) override { std::erase(feeds_, &feed); }
-  void submit(api::Call call, api::Caller& caller, uint64_t token) override {
-    context_.client.submit(std::move(call), caller, token);
+  Handle subscribe(api::ChangeCallback on_change) override {
+    return feeds_.add(std::move(on_change));
   }
-  void forget(api::Caller& caller) override { context_.client.forget(caller); }
+  Handle submit(api::Call call, api::AnswerCallback done) override {
+    return context_.client.submit(std::move(call), std::move(done));
+  }
 
  private:
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   const api::State& known() const override { return cache_; }
   void on_list_begins(Reflector& from) override;
   void on_unchanged(Reflector& from, const api::Object& object) override;
@@ -62,12 +63,13 @@ class PolicyPeers final : public api::Client, api::Feed, Reflected, port::Alarm 
   Context context_;
   const std::string path_;
   PeerCache cache_;
-  std::vector<api::Feed*> feeds_;
+  Subscribers<const api::Change&> feeds_;
   std::vector<std::unique_ptr<Reflector>> reflectors_;  // empty while no policy exists
   http::Channel* channel_ = nullptr;
   size_t policies_ = 0;
   std::unique_ptr<port::Timer> run_;
   SaveTimer save_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::client

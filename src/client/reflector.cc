@@ -72,7 +72,7 @@ void Reflector::run(http::Channel& channel) {
       request.headers.push_back({std::string(api::kKnownHeader), offer_known()});
   }
   if (listing_ && next_page_.empty()) reflected_.on_list_begins(*this);
-  channel.send(std::move(request), *this);
+  request_ = channel.send(std::move(request), *this);
 }
 
 std::string Reflector::offer_known() {

@@ -63,7 +63,6 @@ class Reflector final : http::ClientEvents {
   Reflector& operator=(const Reflector&) = delete;
 
   void run(http::Channel& channel);
-  void forget(http::Channel& channel) { channel.forget(*this); }
   const Selection& selection() const { return selection_; }
   bool is_fetching() const { return running() && (listing_ || polled()); }  // not only watching
   bool is_listing() const { return listing_; }
@@ -127,6 +126,7 @@ class Reflector final : http::ClientEvents {
   Mono began_;
   Mono due_;
   Backoff backoff_{milliseconds(250), seconds(10)};
+  Handle request_;
 };
 
 }  // namespace coracle::client

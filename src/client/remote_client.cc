@@ -95,10 +95,6 @@ bool RemoteClient::is_metered() const {
   return options_.heartbeat >= api::kMeteredHeartbeat;
 }
 
-RemoteClient::~RemoteClient() {
-  ports_.clock.cancel_turn_end(*this);
-}
-
 void RemoteClient::follow(Selection selection) {
   Reflected& self = *this;
   selection.is_foreign = options_.is_foreign;
@@ -131,10 +127,6 @@ Result<> RemoteClient::remember() {
 
 // --- Feeds
 
-void RemoteClient::unsubscribe(api::Feed& feed) {
-  std::erase(feeds_, &feed);
-}
-
 void RemoteClient::note_freed(const std::optional<api::Change>& change) {
   if (!change || !frees_source_memory(*change)) return;
   has_freed_sources_ = true;
@@ -144,8 +136,7 @@ void RemoteClient::note_freed(const std::optional<api::Change>& change) {
 void RemoteClient::tell(std::optional<api::Change> change) {
   if (!change) return;
   note_freed(change);
-  for (size_t i = 0; i < feeds_.size(); ++i)
-    feeds_[i]->on_change(*change);
+  feeds_.notify(*change);
   plan_save(*change);
   if (may_change_volume_needs(state(), *change, options_.node_name)) {
     needs_changed_ = true;
@@ -542,7 +533,6 @@ void RemoteClient::settle_needs() {
       ++at;
       continue;
     }
-    if (channel_ != nullptr) at->second->reflector.forget(*channel_);
     note_freed(cache_.remove(at->first, 0));
     at = needed_.erase(at);
   }
@@ -571,7 +561,6 @@ void RemoteClient::fetch_omitted_again() {
     const api::Key& key = each.first;
     const api::ObjectRef object = cache_.get(*key.kind, key.ns, key.name);
     if (!object || !is_placeholder(*object) || !each.second->reflector.answered()) return false;
-    if (channel_ != nullptr) each.second->reflector.forget(*channel_);
     cache_.doubt(key);
     return needs_changed_ = true;
   });

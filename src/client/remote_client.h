@@ -13,6 +13,7 @@
 
 #include "api/client.h"
 #include "base/backoff.h"
+#include "base/subscribers.h"
 #include "client/cache.h"
 #include "client/calls.h"
 #include "client/link.h"
@@ -77,7 +78,6 @@ class RemoteClient final : public api::Client,
                            port::Alarm {
  public:
   RemoteClient(const RemotePorts& ports, RemoteOptions options);
-  ~RemoteClient();
   RemoteClient(const RemoteClient&) = delete;
   RemoteClient& operator=(const RemoteClient&) = delete;
 
@@ -97,12 +97,12 @@ class RemoteClient final : public api::Client,
   bool call(const port::Endpoint& found) { return link_.call(found); }  // as Link does
 
   const api::State& state() const override { return cache_; }
-  void subscribe(api::Feed& feed) override { feeds_.push_back(&feed); }
-  void unsubscribe(api::Feed& feed) override;
-  void submit(api::Call call, api::Caller& caller, uint64_t token) override {
-    calls_.submit(std::move(call), caller, token);
+  Handle subscribe(api::ChangeCallback on_change) override {
+    return feeds_.add(std::move(on_change));
   }
-  void forget(api::Caller& caller) override { calls_.forget(caller); }
+  Handle submit(api::Call call, api::AnswerCallback done) override {
+    return calls_.submit(std::move(call), std::move(done));
+  }
   std::string_view forwarded_server() const override { return routes_.forwarded(); }
 
  private:
@@ -168,7 +168,7 @@ class RemoteClient final : public api::Client,
   RemoteOptions options_;
   RemoteListener* listener_ = nullptr;
   Cache cache_;
-  std::vector<api::Feed*> feeds_;
+  Subscribers<const api::Change&> feeds_;
   std::vector<std::unique_ptr<Followed>> base_;
   std::map<api::Key, std::unique_ptr<Followed>> needed_;
   PodNeeds needs_;

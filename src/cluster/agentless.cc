@@ -29,13 +29,8 @@ ServerNode::ServerNode(api::Client& client, port::Clock& clock, std::string name
       name_(std::move(name)),
       has_agent_(has_agent),
       timer_(clock.timer(*this)) {
-  if (!has_agent_) client_.subscribe(*this);
+  if (!has_agent_) subscription_ += client_.subscribe({this, &ServerNode::on_change});
   timer_->arm(clock_.now());
-}
-
-ServerNode::~ServerNode() {
-  if (!has_agent_) client_.unsubscribe(*this);
-  client_.forget(*this);
 }
 
 void ServerNode::on_change(const api::Change& change) {
@@ -50,7 +45,7 @@ void ServerNode::on_alarm(port::Timer&) {
   api::Call call;
   call.key = {&api::kNode, {}, name_};
   call.body = new_node_body(name_, {}, {});
-  client_.submit(std::move(call), *this, 0);
+  calls_ += client_.submit(std::move(call), {this, &ServerNode::on_answer});
 }
 
 // A Node that has run may have Pods and volumes; its removal is the administrator's decision.
@@ -67,10 +62,10 @@ void ServerNode::remove_if_empty(const api::Object& node) {
   api::Call call;
   call.verb = api::CallVerb::kDelete;
   call.key = {&api::kNode, {}, name_};
-  client_.submit(std::move(call), *this, 0);
+  calls_ += client_.submit(std::move(call), {this, &ServerNode::on_answer});
 }
 
-void ServerNode::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void ServerNode::on_answer(Result<api::ObjectRef> answer) {
   if (!answer) timer_->arm(clock_.now() + kNodeRetry);
 }
 

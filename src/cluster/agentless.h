@@ -18,16 +18,15 @@ bool is_agentless(const api::State& state, std::string_view server);
 
 // Keeps the Node of a server in step with disable-agent. Joining creates an empty Node, which a
 // server without an agent removes. A server that has an agent and no Node creates one.
-class ServerNode final : api::Feed, api::Caller, port::Alarm {
+class ServerNode final : port::Alarm {
  public:
   ServerNode(api::Client& client, port::Clock& clock, std::string name, bool has_agent);
-  ~ServerNode();
   ServerNode(const ServerNode&) = delete;
   ServerNode& operator=(const ServerNode&) = delete;
 
  private:
-  void on_change(const api::Change& change) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_change(const api::Change& change);
+  void on_answer(Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
   void remove_if_empty(const api::Object& node);
 
@@ -37,6 +36,8 @@ class ServerNode final : api::Feed, api::Caller, port::Alarm {
   const bool has_agent_;
   std::unique_ptr<port::Timer> timer_;
   bool warned_ = false;
+  Handle calls_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

@@ -41,7 +41,7 @@ Result<> ApiCall::connect(const port::Endpoint& server, http::TlsClientOptions t
   return {};
 }
 
-void ApiCall::begin(Completion<ApiResponse> done) {
+void ApiCall::begin(Callback<ApiResponse> done) {
   ASSERT(!timer_->armed());
   on_response_ = std::move(done);
   response_ = {};
@@ -49,7 +49,7 @@ void ApiCall::begin(Completion<ApiResponse> done) {
   timer_->arm(host_.clock().now() + kResponseTimeout);
 }
 
-void ApiCall::send(const http::Request& request, Completion<ApiResponse> done) {
+void ApiCall::send(const http::Request& request, Callback<ApiResponse> done) {
   ASSERT(client_ != nullptr);
   begin(std::move(done));
   client_->send(request, *this);
@@ -58,14 +58,14 @@ void ApiCall::send(const http::Request& request, Completion<ApiResponse> done) {
 void ApiCall::send_to(const port::Endpoint& server,
                       http::TlsClientOptions tls,
                       const http::Request& request,
-                      Completion<ApiResponse> done) {
+                      Callback<ApiResponse> done) {
   const Result<> connected = connect(server, std::move(tls));
   if (connected) return send(request, std::move(done));
   begin(std::move(done));
   on_failed(connected.error().message);
 }
 
-void ApiCall::wait(Duration pause, Completion<> done) {
+void ApiCall::wait(Duration pause, Callback<> done) {
   ASSERT(!timer_->armed());
   client_.reset();
   on_pause_over_ = std::move(done);

@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
+#include "base/callback.h"
 #include "base/result.h"
-#include "cluster/completion.h"
 #include "cluster/host.h"
 #include "http/client.h"
 
@@ -30,14 +30,14 @@ class ApiCall final : http::ClientEvents, port::Alarm {
 
   // The dates of the server's certificate are ignored: this device's clock may be wrong.
   Result<> connect(const port::Endpoint& server, http::TlsClientOptions tls);
-  void send(const http::Request& request, Completion<ApiResponse> done);
+  void send(const http::Request& request, Callback<ApiResponse> done);
   // Both at once.
   void send_to(const port::Endpoint& server,
                http::TlsClientOptions tls,
                const http::Request& request,
-               Completion<ApiResponse> done);
+               Callback<ApiResponse> done);
   // Closes the connection, and pauses before a retry.
-  void wait(Duration pause, Completion<> done);
+  void wait(Duration pause, Callback<> done);
 
  private:
   void on_head(int status, const std::vector<http::Header>& headers) override;
@@ -45,7 +45,7 @@ class ApiCall final : http::ClientEvents, port::Alarm {
   void on_end() override;
   void on_failed(std::string_view why) override;
   void on_alarm(port::Timer& timer) override;
-  void begin(Completion<ApiResponse> done);
+  void begin(Callback<ApiResponse> done);
 
   Host host_;
   const size_t body_bytes_max_;
@@ -54,8 +54,8 @@ class ApiCall final : http::ClientEvents, port::Alarm {
   std::unique_ptr<http::Client> client_;
   ApiResponse response_;
   bool has_ended_ = false;
-  Completion<ApiResponse> on_response_;
-  Completion<> on_pause_over_;
+  Callback<ApiResponse> on_response_;
+  Callback<> on_pause_over_;
 };
 
 }  // namespace coracle::cluster

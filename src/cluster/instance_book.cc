@@ -107,10 +107,10 @@ void InstanceBook::keep(std::string_view node, Known& known) {
   call.verb = api::CallVerb::kMergePatch;
   call.key = {&api::kNode, {}, std::string(node)};
   call.body = json::write(body);
-  client_.submit(std::move(call), *this, 0);
+  calls_ += client_.submit(std::move(call), {this, &InstanceBook::on_answer});
 }
 
-void InstanceBook::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void InstanceBook::on_answer(Result<api::ObjectRef> answer) {
   for (auto& [name, known] : nodes_)
     known.writing = false;
   if (answer) return;

@@ -27,13 +27,12 @@ inline constexpr std::string_view kInstanceAddressAnnotation = "coracle.io/insta
 inline constexpr std::string_view kIdentityCopied =
     "IdentityCopied";  // the reason in the 401 of a copy
 
-class InstanceBook final : api::Caller {
+class InstanceBook final {
  public:
   InstanceBook(api::Client& client, port::Clock& clock)
       : client_(client),
         clock_(clock),
         warnings_(client, clock) {}
-  ~InstanceBook() { client_.forget(*this); }
   InstanceBook(const InstanceBook&) = delete;
   InstanceBook& operator=(const InstanceBook&) = delete;
 
@@ -52,7 +51,7 @@ class InstanceBook final : api::Caller {
     std::string refused;  // named once
     bool writing = false;
   };
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(Result<api::ObjectRef> answer);
   void keep(std::string_view node, Known& known);
   bool may_take_over(json::Node node, const Known& known, std::string_view address) const;
 
@@ -61,6 +60,7 @@ class InstanceBook final : api::Caller {
   NodeWarnings warnings_;
   std::map<std::string, Known, std::less<>> nodes_;
   RetryErrorLog error_log_;
+  Handle calls_;
 };
 
 }  // namespace coracle::cluster

@@ -82,14 +82,10 @@ NodeCache::NodeCache(const Context& context, const std::string& data_dir, std::s
       path_(data_dir + kNodeCacheFile),
       node_name_(std::move(node_name)),
       timer_(context.clock, *this) {
-  context_.store.subscribe(*this);
-  context_.store.membership().listen(*this);
+  subscription_ += context_.store.subscribe({this, &NodeCache::on_change});
+  subscription_ +=
+      context_.store.membership().subscribe_to_standing({this, &NodeCache::on_standing});
   on_standing();
-}
-
-NodeCache::~NodeCache() {
-  context_.store.unsubscribe(*this);
-  context_.store.membership().unlisten(*this);
 }
 
 void NodeCache::on_standing() {

@@ -19,7 +19,7 @@ Result<std::vector<api::ObjectRef>> read_node_cache(port::Disk& disk,
                                                     port::Random& random,
                                                     const std::string& data_dir);
 
-class NodeCache final : api::Feed, store::StandingListener, port::Alarm {
+class NodeCache final : port::Alarm {
  public:
   struct Context {
     store::Store& store;
@@ -30,13 +30,12 @@ class NodeCache final : api::Feed, store::StandingListener, port::Alarm {
   };
 
   NodeCache(const Context& context, const std::string& data_dir, std::string node_name);
-  ~NodeCache();
   NodeCache(const NodeCache&) = delete;
   NodeCache& operator=(const NodeCache&) = delete;
 
  private:
-  void on_change(const api::Change& change) override;
-  void on_standing() override;
+  void on_change(const api::Change& change);
+  void on_standing();
   void on_alarm(port::Timer& timer) override;
   std::string contents();
 
@@ -51,6 +50,7 @@ class NodeCache final : api::Feed, store::StandingListener, port::Alarm {
   uint32_t saved_sum_ = 0;
   client::SaveTimer timer_;
   port::JobHandle saving_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

@@ -46,11 +46,6 @@ RecordUpdate::RecordUpdate(const RecordContext& context, Editor& editor)
       editor_(editor),
       timer_(context.clock.timer(*this)) {}
 
-RecordUpdate::~RecordUpdate() {
-  context_.store.forget(static_cast<store::Waiter&>(*this));
-  context_.store.forget(static_cast<store::ReadWaiter&>(*this));
-}
-
 void RecordUpdate::start(std::string name) {
   ASSERT(!is_running());
   name_ = std::move(name);
@@ -69,7 +64,8 @@ void RecordUpdate::on_alarm(port::Timer&) {
     name_.clear();
     return editor_.on_updated(*std::exchange(outcome_, std::nullopt));
   }
-  if (context_.store.confirm(*this)) on_confirmed({});
+  confirmation_ = context_.store.confirm({this, &RecordUpdate::on_confirmed});
+  if (!confirmation_.is_pending()) on_confirmed({});
 }
 
 void RecordUpdate::on_confirmed(Result<> outcome) {
@@ -91,7 +87,7 @@ void RecordUpdate::on_confirmed(Result<> outcome) {
   proposal.text =
       record_object_text(stored, name_, *revised, context_.random, context_.clock.wall());
   proposal.expected = stored ? stored->version() : 0;
-  context_.store.propose(std::move(proposal), *this);
+  calls_ += context_.store.propose(std::move(proposal), {this, &RecordUpdate::on_outcome});
 }
 
 void RecordUpdate::on_outcome(Result<api::Change> outcome) {

@@ -30,10 +30,7 @@ struct RecordContext {
 };
 
 // If revise() links it into a list, it ignores the result and waits for resume().
-class RecordUpdate final : public Link<RecordUpdate>,
-                           store::Waiter,
-                           store::ReadWaiter,
-                           port::Alarm {
+class RecordUpdate final : public Link<RecordUpdate>, port::Alarm {
  public:
   class Editor {
    public:
@@ -47,7 +44,6 @@ class RecordUpdate final : public Link<RecordUpdate>,
   };
 
   RecordUpdate(const RecordContext& context, Editor& editor);
-  ~RecordUpdate();
   RecordUpdate(const RecordUpdate&) = delete;
   RecordUpdate& operator=(const RecordUpdate&) = delete;
 
@@ -57,8 +53,8 @@ class RecordUpdate final : public Link<RecordUpdate>,
 
  private:
   void on_alarm(port::Timer& timer) override;
-  void on_confirmed(Result<> outcome) override;
-  void on_outcome(Result<api::Change> outcome) override;
+  void on_confirmed(Result<> outcome);
+  void on_outcome(Result<api::Change> outcome);
   void end(Result<> outcome);
 
   RecordContext context_;
@@ -67,6 +63,8 @@ class RecordUpdate final : public Link<RecordUpdate>,
   std::string name_;
   uint32_t attempts_ = 0;
   std::optional<Result<>> outcome_;  // reported by the timer
+  Handle calls_;
+  Handle confirmation_;
 };
 
 }  // namespace coracle::cluster

@@ -37,7 +37,7 @@ std::string listed(const std::vector<std::string>& names) {
 }  // namespace
 
 // The words are: noun, verb, subject, and "force" or nothing.
-class CredentialHandler::Command final : cluster::RecordUpdate::Editor, api::Caller {
+class CredentialHandler::Command final : cluster::RecordUpdate::Editor {
  public:
   Command(CredentialHandler& owner,
           uint64_t token,
@@ -53,7 +53,6 @@ class CredentialHandler::Command final : cluster::RecordUpdate::Editor, api::Cal
         update_(context_, *this) {
     update_.start(record_name());
   }
-  ~Command() { context_.client.forget(*this); }
 
  private:
   std::string record_name();
@@ -68,7 +67,7 @@ class CredentialHandler::Command final : cluster::RecordUpdate::Editor, api::Cal
   std::string credentials_json() const;
   std::string rotation_status() const;
   void on_updated(Result<> outcome) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(Result<api::ObjectRef> answer);
 
   CredentialHandler& owner_;
   const cluster::CredentialContext& context_;
@@ -86,6 +85,7 @@ class CredentialHandler::Command final : cluster::RecordUpdate::Editor, api::Cal
   std::vector<api::UserRecord::Certificate> admin_certificates_;
   bool revokes_admin_ = false;
   std::string text_;
+  Handle calls_;
 };
 
 std::string CredentialHandler::Command::record_name() {
@@ -300,7 +300,7 @@ void CredentialHandler::Command::on_updated(Result<> outcome) {
     call.verb = api::CallVerb::kDelete;
     call.key = {&api::kSecret, std::string(cluster::kTokenNamespace), doomed_tokens_.back()};
     doomed_tokens_.pop_back();
-    return context_.client.submit(std::move(call), *this, 0);
+    return calls_ += context_.client.submit(std::move(call), {this, &Command::on_answer});
   }
   if (outcome && !admin_certificates_.empty() && !std::exchange(revokes_admin_, true))
     return update_.start(api::record_name("user", "admin"));
@@ -312,7 +312,7 @@ void CredentialHandler::Command::on_updated(Result<> outcome) {
   owner_.commands_.remove_if([this](const Command& each) { return &each == this; });
 }
 
-void CredentialHandler::Command::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void CredentialHandler::Command::on_answer(Result<api::ObjectRef> answer) {
   if (answer || answer.error().code == Code::kNotFound) return on_updated({});
   on_updated(fail(answer.error().code,
                   "cannot delete a join token; run the command again: " + answer.error().message));

@@ -26,14 +26,18 @@ std::string name_of(const std::vector<store::Member>& members, raft::NodeId id) 
 
 }  // namespace
 
-class MemberDesk::Order final : public store::MembershipWaiter {
+class MemberDesk::Order final {
  public:
   Order(MemberDesk& desk, uint64_t number) : token(number), desk_(desk) {}
-  void on_membership(Result<> outcome) override {
+  Callback<Result<>> done() { return {this, &Order::on_membership}; }
+  void on_membership(Result<> outcome) {
     const raft::NodeId gone = std::exchange(removes_next, raft::kNobody);
-    if (gone != raft::kNobody) return desk_.membership_.remove(gone, *this);
-    desk_.ended(*this, std::move(outcome));
+    if (gone != raft::kNobody)
+      change = desk_.membership_.remove(gone, done());
+    else
+      desk_.ended(*this, std::move(outcome));
   }
+  Handle change;
   const uint64_t token;
   raft::NodeId removes_next = raft::kNobody;
   bool removes_self = false;  // then the outcome may be learned from the others alone
@@ -52,10 +56,7 @@ MemberDesk::MemberDesk(store::Membership& membership,
       control_(control),
       probed_(clock.timer(*this)) {}
 
-MemberDesk::~MemberDesk() {
-  for (const auto& order : orders_)
-    membership_.forget(*order);
-}
+MemberDesk::~MemberDesk() = default;
 
 bool MemberDesk::take(uint64_t token, const std::vector<std::string>& words) {
   if (words.empty()) return false;
@@ -139,13 +140,13 @@ Result<> MemberDesk::begin(uint64_t token, const std::vector<std::string>& words
   order.removes_self = verb == "remove" && target == membership_.standing().self;
   if (verb == "remove" && target == membership_.standing().leader && heir() != raft::kNobody) {
     order.removes_next = target;  // led by another one first, the cluster does not notice
-    membership_.transfer(heir(), order);
+    order.change = membership_.transfer(heir(), order.done());
   } else if (verb == "remove" && target != raft::kNobody) {
-    membership_.remove(target, order);
+    order.change = membership_.remove(target, order.done());
   } else if (verb == "promote" && target != raft::kNobody) {
-    membership_.promote(target, order);
+    order.change = membership_.promote(target, order.done());
   } else if (verb == "transfer") {
-    membership_.transfer(target, order);
+    order.change = membership_.transfer(target, order.done());
   } else {
     orders_.pop_back();
     return fail(Code::kBadRequest, "unknown command");

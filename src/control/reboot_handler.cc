@@ -75,13 +75,11 @@ RebootHandler::RebootHandler(const cluster::CredentialContext& context,
       self_(std::move(self)),
       record_name_(api::record_name("lock", "reboot")),
       timer_(context.clock.timer(*this)) {
-  context_.store.subscribe(*this);
+  subscription_ += context_.store.subscribe({this, &RebootHandler::on_change});
   timer_->arm(context_.clock.now());
 }
 
-RebootHandler::~RebootHandler() {
-  context_.store.unsubscribe(*this);
-}
+RebootHandler::~RebootHandler() = default;
 
 bool RebootHandler::take(uint64_t token, const std::vector<std::string>& words) {
   if (words.size() < 2 || words[0] != "reboot") return false;

@@ -14,7 +14,7 @@
 
 namespace coracle::control {
 
-class RebootHandler final : api::Feed, port::Alarm {
+class RebootHandler final : port::Alarm {
  public:
   struct Self {
     std::string name;
@@ -33,7 +33,7 @@ class RebootHandler final : api::Feed, port::Alarm {
  private:
   class Command;
 
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_alarm(port::Timer& timer) override;
   std::string other_servers_json() const;
   bool is_held(json::Node record) const;
@@ -45,6 +45,7 @@ class RebootHandler final : api::Feed, port::Alarm {
   const std::string record_name_;
   std::unique_ptr<port::Timer> timer_;
   std::list<Command> commands_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::control

@@ -27,7 +27,7 @@ std::string parse_version(std::string_view output) {
 
 void RuntimeVersionQuery::start(std::string crun,
                                 const std::string& directory,
-                                cluster::Completion<std::string> done) {
+                                Callback<std::string> done) {
   port::Disk& disk = machine_.disk();
   for (const char* place : kPlaces) {
     if (crun.empty() && disk.stat(place)) crun = place;

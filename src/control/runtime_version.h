@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "cluster/completion.h"
+#include "base/callback.h"
 #include "port/linux/machine.h"
 
 namespace coracle::control {
@@ -19,7 +19,7 @@ class RuntimeVersionQuery final : port::ProcessEvents, port::Alarm {
         timer_(machine.clock().timer(*this)) {}
 
   // `done` may be called before this returns.
-  void start(std::string crun, const std::string& directory, cluster::Completion<std::string> done);
+  void start(std::string crun, const std::string& directory, Callback<std::string> done);
 
  private:
   void on_output(std::string_view bytes) override;
@@ -32,7 +32,7 @@ class RuntimeVersionQuery final : port::ProcessEvents, port::Alarm {
   std::string path_;
   std::string stamp_;  // of the program
   std::string output_;
-  cluster::Completion<std::string> done_;
+  Callback<std::string> done_;
 };
 
 // For commands: runs the event loop until the version is known.

@@ -28,10 +28,10 @@ void UsageMetrics::ask(std::string_view node) {
   std::erase_if(asked_, [&](const auto& each) { return now - each.second >= kFresh; });
   std::erase_if(heard_, [&](const auto& each) { return now - each.second.at >= kKept; });
   asked_.emplace(node, now);
-  usages_.ask_usage(std::string(node), *this, 0);
+  calls_ += usages_.ask_usage(std::string(node), {this, &UsageMetrics::on_usage});
 }
 
-void UsageMetrics::on_usage(uint64_t, Result<api::NodeUsage> usage) {
+void UsageMetrics::on_usage(Result<api::NodeUsage> usage) {
   if (!usage) return;  // what was heard before counts for a minute
   for (const api::PodUsage& pod : usage->pods) {
     Heard& heard = heard_[join({pod.ns, "/", pod.name})];

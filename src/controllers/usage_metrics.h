@@ -12,13 +12,12 @@
 
 namespace coracle::controllers {
 
-class UsageMetrics final : public Metrics, api::UsageSink {
+class UsageMetrics final : public Metrics {
  public:
   UsageMetrics(const api::State& state, api::Usages& usages, port::Clock& clock)
       : state_(state),
         usages_(usages),
         clock_(clock) {}
-  ~UsageMetrics() { usages_.forget(*this); }
   UsageMetrics(const UsageMetrics&) = delete;
   UsageMetrics& operator=(const UsageMetrics&) = delete;
 
@@ -30,7 +29,7 @@ class UsageMetrics final : public Metrics, api::UsageSink {
     PodUsage usage;
     Mono at;
   };
-  void on_usage(uint64_t token, Result<api::NodeUsage> usage) override;
+  void on_usage(Result<api::NodeUsage> usage);
   void ask(std::string_view node);
 
   const api::State& state_;
@@ -38,6 +37,7 @@ class UsageMetrics final : public Metrics, api::UsageSink {
   port::Clock& clock_;
   std::map<std::string, Heard, std::less<>> heard_;  // by "ns/pod"
   std::map<std::string, Mono, std::less<>> asked_;   // the nodes that were asked lately
+  Handle calls_;
 };
 
 }  // namespace coracle::controllers

@@ -11,7 +11,7 @@
 
 namespace coracle::daemon {
 
-class AddressMonitor final : api::Feed, AddressWatch::Listener {
+class AddressMonitor final : AddressWatch::Listener {
  public:
   AddressMonitor(cluster::Host host,
                  const Config& config,
@@ -25,22 +25,22 @@ class AddressMonitor final : api::Feed, AddressWatch::Listener {
                layout.node_name,
                layout.chosen_address),
         check_(host.clock(), host.links(), config, layout) {
-    client_.subscribe(*this);
+    subscription_ += client_.subscribe({this, &AddressMonitor::on_change});
   }
-  ~AddressMonitor() { client_.unsubscribe(*this); }
   AddressMonitor(const AddressMonitor&) = delete;
   AddressMonitor& operator=(const AddressMonitor&) = delete;
 
   void on_links_changed() { watch_.check(); }
 
  private:
-  void on_change(const api::Change& change) override { watch_.observe(change); }
+  void on_change(const api::Change& change) { watch_.observe(change); }
   void on_address_changed() override { inputs_.post(Input::kAddressChanged); }
 
   api::Client& client_;
   LifecycleInputs& inputs_;
   AddressWatch watch_;
   AddressCheck check_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::daemon

@@ -21,7 +21,6 @@ DaemonRun::DaemonRun(Lifecycle& lifecycle, Platform& platform, const Config& con
 
 DaemonRun::~DaemonRun() {
   role_.reset();
-  platform_.clock().cancel_turn_end(*this);
 }
 
 void DaemonRun::post(Input input, Error error) {

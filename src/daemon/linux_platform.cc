@@ -29,7 +29,7 @@ Result<> LinuxPlatform::listen_on_host(http::Server& server, const port::Endpoin
   return server.listen(network(), at);
 }
 
-void LinuxPlatform::query_runtime(cluster::Completion<> done) {
+void LinuxPlatform::query_runtime(Callback<> done) {
   if (config_.role == "server" && config_.disable_agent) return done.complete();
   runtime_query_.start(config_.crun, config_.data_dir,
                        [this, known = std::move(done)](std::string version) mutable {

@@ -36,7 +36,7 @@ class LinuxPlatform final : public Platform, port_linux::SignalEvents, port_linu
   port::Redirect& redirect() override { return machine_.redirect(); }
   streams::CommandRunner* commands() override { return &commands_; }
   Result<> listen_on_host(http::Server& server, const port::Endpoint& at) override;
-  void query_runtime(cluster::Completion<> done) override;
+  void query_runtime(Callback<> done) override;
   std::unique_ptr<LocalNode> make_node(const Config& config) override;
   void on_phase(Phase phase) override;
   Result<> watch(PlatformEvents& events) override;

@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
+#include "base/callback.h"
 #include "budget/budget.h"
-#include "cluster/completion.h"
 #include "cluster/host.h"
 #include "config/config.h"
 #include "daemon/lifecycle.h"
@@ -52,7 +52,7 @@ class Platform : public cluster::Host {
   virtual Result<> listen_on_host(http::Server&, const port::Endpoint&) { return {}; }
 
   // Finds the version of the container runtime, for the nodes that are made afterwards.
-  virtual void query_runtime(cluster::Completion<> done) = 0;
+  virtual void query_runtime(Callback<> done) = 0;
   virtual std::unique_ptr<LocalNode> make_node(const Config& config) = 0;
 
   virtual void on_phase(Phase phase) = 0;  // before its effect

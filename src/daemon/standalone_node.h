@@ -35,11 +35,9 @@ class StandaloneNode final : api::Client, proxy::ClusterHealth, port::FileEvents
   Result<> start_node();
 
   const api::State& state() const override { return cache_; }
-  void subscribe(api::Feed&) override {}
-  void unsubscribe(api::Feed&) override {}
+  Handle subscribe(api::ChangeCallback) override { return {}; }
   // Requests stay unanswered, so that nobody repeats them or logs their failure.
-  void submit(api::Call, api::Caller&, uint64_t) override {}
-  void forget(api::Caller&) override {}
+  Handle submit(api::Call, api::AnswerCallback) override { return {}; }
   bool is_healthy() override { return false; }
   void on_files_changed() override;
   void on_alarm(port::Timer& timer) override;

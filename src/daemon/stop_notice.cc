@@ -22,7 +22,7 @@ StopNotice::StopNotice(api::Client& client,
       clock_(clock),
       node_name_(std::move(node_name)),
       listener_(listener) {
-  client_.subscribe(*this);
+  subscription_ += client_.subscribe({this, &StopNotice::on_change});
   timer_->arm(clock_.now() + seconds(3));
 }
 

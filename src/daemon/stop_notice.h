@@ -12,7 +12,7 @@
 
 namespace coracle::daemon {
 
-class StopNotice final : api::Feed, port::Alarm {
+class StopNotice final : port::Alarm {
  public:
   class Listener {
    public:
@@ -29,12 +29,11 @@ class StopNotice final : api::Feed, port::Alarm {
                                           std::string node_name,
                                           Listener& listener);
   StopNotice(api::Client& client, port::Clock& clock, std::string node_name, Listener& listener);
-  ~StopNotice() { client_.unsubscribe(*this); }
   StopNotice(const StopNotice&) = delete;
   StopNotice& operator=(const StopNotice&) = delete;
 
  private:
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_alarm(port::Timer&) override { listener_.on_stop_announced(); }
 
   api::Client& client_;
@@ -42,6 +41,7 @@ class StopNotice final : api::Feed, port::Alarm {
   const std::string node_name_;
   Listener& listener_;
   const std::unique_ptr<port::Timer> timer_ = clock_.timer(*this);
+  Handle subscription_;
 };
 
 }  // namespace coracle::daemon

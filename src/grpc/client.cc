@@ -66,6 +66,7 @@ class ClientSession final : public port::StreamEvents,
   struct Rpc {
     Call& call;
     Response response;
+    Handle stream = {};
   };
   void on_connected() override;
   void on_bytes(std::string_view bytes) override;
@@ -94,13 +95,13 @@ void ClientSession::start(Call& call, http::Request request) {
   call.session_ = shared_from_this();
   Rpc& rpc = calls_.emplace(call.id_, Rpc{call, Response(channel_->options_.message_bytes_max)})
                  .first->second;
-  http2_.send(std::move(request), rpc.response);
+  rpc.stream = http2_.send(std::move(request), rpc.response);
   flush();
 }
 
 // The caller holds a reference to the session.
 void ClientSession::remove(Call& call) {
-  http2_.forget(calls_.extract(call.id_).mapped().response);
+  calls_.erase(call.id_);
   call.deadline_.reset();
   call.session_.reset();
   flush();
@@ -113,7 +114,8 @@ void ClientSession::finish(Call& call, const Status& status, std::string_view re
 
 void ClientSession::deliver(int32_t id) {
   for (auto found = calls_.find(id); found != calls_.end(); found = calls_.find(id)) {
-    auto& [call, response] = found->second;
+    Call& call = found->second.call;
+    Response& response = found->second.response;
     if (call.is_unary_ && response.messages().has_second_message())
       return finish(call, {StatusCode::kInternal, "a unary call got more than one response"}, {});
     if (call.is_unary_ && !response.has_ended()) return;  // The reply waits for the status.

@@ -26,12 +26,11 @@ class Channel::State final : SecureEvents, port::Alarm {
         std::shared_ptr<const TlsClientContext> tls,
         ChannelEvents& events);
 
-  void send(Request request, ClientEvents& events);
-  void open_duplex(const std::vector<Header>& headers, DuplexEvents& events);
+  Handle send(Request request, ClientEvents& events);
+  Handle open_duplex(const std::vector<Header>& headers, DuplexEvents& events);
   void write(const DuplexEvents& events, std::string_view bytes);
   size_t backlog(const DuplexEvents& events) const { return http2_.backlog(events); }
   void ping_after(Duration quiet) { quiet_max_ = quiet; }
-  void forget(ClientEvents& events);
   bool open() const { return open_ && !over_; }
   port::Endpoint peer() const { return stream_.peer(); }
   TlsFailure tls_failure() const { return stream_.tls().failure(); }
@@ -45,6 +44,7 @@ class Channel::State final : SecureEvents, port::Alarm {
   void on_ended(std::string_view why) override { lose(why); }
   void on_alarm(port::Timer& timer) override;
 
+  void on_request_cancelled();
   void begin_request();
   void watch_over();
 
@@ -72,7 +72,9 @@ Channel::State::State(port::Clock& clock,
       timer_(clock.timer(*this)),
       stream_(
           clock, std::make_unique<TlsSession>(std::move(tls), clock.trusted(), TlsTicket()), *this),
-      http2_("https", host_and_port(server_.host, std::to_string(server_.port))) {
+      http2_("https",
+             host_and_port(server_.host, std::to_string(server_.port)),
+             {this, &State::on_request_cancelled}) {
   stream_.connect(network, server_);
   timer_->arm(clock.now() + kOpenTimeout);
 }
@@ -93,18 +95,20 @@ void Channel::State::begin_request() {
   stream_.wake();
 }
 
-void Channel::State::send(Request request, ClientEvents& events) {
-  if (!open()) return;
+Handle Channel::State::send(Request request, ClientEvents& events) {
+  if (!open()) return {};
   begin_request();
-  http2_.send(std::move(request), events);
+  Handle handle = http2_.send(std::move(request), events);
   watch_over();
+  return handle;
 }
 
-void Channel::State::open_duplex(const std::vector<Header>& headers, DuplexEvents& events) {
-  if (!open()) return;
+Handle Channel::State::open_duplex(const std::vector<Header>& headers, DuplexEvents& events) {
+  if (!open()) return {};
   begin_request();
-  http2_.open_duplex(headers, events);
+  Handle handle = http2_.open_duplex(headers, events);
   watch_over();
+  return handle;
 }
 
 void Channel::State::write(const DuplexEvents& events, std::string_view bytes) {
@@ -113,8 +117,7 @@ void Channel::State::write(const DuplexEvents& events, std::string_view bytes) {
   stream_.wake();
 }
 
-void Channel::State::forget(ClientEvents& events) {
-  http2_.forget(events);
+void Channel::State::on_request_cancelled() {
   if (open()) stream_.wake();
 }
 
@@ -174,14 +177,14 @@ Channel::Channel(port::Clock& clock,
                  ChannelEvents& events)
     : state_(std::make_unique<State>(clock, network, std::move(server), std::move(tls), events)) {}
 Channel::~Channel() = default;
-void Channel::send(Request request, ClientEvents& events) {
+Handle Channel::send(Request request, ClientEvents& events) {
   if (!mark_.name.empty()) request.headers.push_back(mark_);
-  state_->send(std::move(request), events);
+  return state_->send(std::move(request), events);
 }
-void Channel::open_duplex(DuplexEvents& events) {
+Handle Channel::open_duplex(DuplexEvents& events) {
   std::vector<Header> headers;
   if (!mark_.name.empty()) headers.push_back(mark_);
-  state_->open_duplex(headers, events);
+  return state_->open_duplex(headers, events);
 }
 void Channel::write(const DuplexEvents& events, std::string_view bytes) {
   state_->write(events, bytes);
@@ -191,9 +194,6 @@ size_t Channel::backlog(const DuplexEvents& events) const {
 }
 void Channel::ping_after(Duration quiet) {
   state_->ping_after(quiet);
-}
-void Channel::forget(ClientEvents& events) {
-  state_->forget(events);
 }
 bool Channel::open() const {
   return state_->open();

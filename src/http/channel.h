@@ -7,6 +7,7 @@
 #include <memory>
 #include <string_view>
 
+#include "base/handle.h"
 #include "http/client.h"
 #include "http/tls/tls_failure.h"
 
@@ -35,10 +36,9 @@ class Channel final {
   Channel& operator=(const Channel&) = delete;
 
   void mark(Header header) { mark_ = std::move(header); }  // every request gets it
-  // Only while open. Events come later, never from inside.
-  void send(Request request, ClientEvents& events);
-  void forget(ClientEvents& events);       // its requests are cancelled and tell nothing more
-  void open_duplex(DuplexEvents& events);  // like send(); forget() closes it
+  // Only while open. Events come later, never from inside. Cancelling resets the stream.
+  Handle send(Request request, ClientEvents& events);
+  Handle open_duplex(DuplexEvents& events);  // like send()
   void write(const DuplexEvents& events, std::string_view bytes);
   size_t backlog(const DuplexEvents& events) const;
   void ping_after(Duration quiet);  // without any answer outstanding; 8 s unless set

@@ -79,7 +79,6 @@ class Client::State final : public SecureEvents,
         server_(std::move(server)),
         tls_(std::move(tls)),
         timer_(clock.timer(*this)) {}
-  ~State() { clock_.cancel_turn_end(*this); }
 
   void send(const Request& request, ClientEvents& events);
   void upgrade(const Request& request, DuplexEvents& events, IfStalled if_stalled);

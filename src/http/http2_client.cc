@@ -20,14 +20,16 @@ Error session_error(ssize_t code) {
 
 }  // namespace
 
-struct Http2Client::Stream {
+struct Http2Client::Stream final : Cancellable {
+  void on_cancel() override;
   ssize_t read_body(uint8_t* out, size_t capacity, uint32_t* flags);
   bool add_header(std::string_view name, std::string_view value);
   void end_headers();
   void close(uint32_t error) const;
 
+  Session* session = nullptr;
   int32_t id = 0;
-  ClientEvents* events = nullptr;  // null: forgotten
+  ClientEvents* events = nullptr;  // null: cancelled
   DuplexEvents* duplex = nullptr;  // Its body has no end.
   std::string body;
   size_t sent = 0;
@@ -86,13 +88,22 @@ struct Http2Client::Session {
   static void set_callbacks(nghttp2_session_callbacks* callbacks);
   static int on_frame(nghttp2_session* session, const nghttp2_frame* frame, void*);
   static int on_stream_close(nghttp2_session*, int32_t id, uint32_t error, void* self);
-  void submit(std::unique_ptr<Stream> stream,
-              std::vector<nghttp2_nv> fields,
-              const std::vector<Header>& headers);
+  Handle submit(std::unique_ptr<Stream> stream,
+                std::vector<nghttp2_nv> fields,
+                const std::vector<Header>& headers);
 
   Owned<nghttp2_session, nghttp2_session_del> http2;
   std::vector<std::unique_ptr<Stream>> streams;
+  Callback<> on_cancel;
 };
+
+void Http2Client::Stream::on_cancel() {
+  events = nullptr;
+  std::string().swap(body);
+  sent = 0;
+  nghttp2_submit_rst_stream(session->http2.get(), NGHTTP2_FLAG_NONE, id, NGHTTP2_CANCEL);
+  session->on_cancel();
+}
 
 void Http2Client::Session::set_callbacks(nghttp2_session_callbacks* callbacks) {
   nghttp2_session_callbacks_set_on_header_callback(
@@ -139,13 +150,14 @@ int Http2Client::Session::on_stream_close(nghttp2_session*,
   if (found == all.end()) return 0;
   const std::unique_ptr<Stream> closed = std::move(*found);
   all.erase(found);
+  closed->unlink();
   closed->close(error);
   return 0;
 }
 
-void Http2Client::Session::submit(std::unique_ptr<Stream> stream,
-                                  std::vector<nghttp2_nv> fields,
-                                  const std::vector<Header>& headers) {
+Handle Http2Client::Session::submit(std::unique_ptr<Stream> stream,
+                                    std::vector<nghttp2_nv> fields,
+                                    const std::vector<Header>& headers) {
   for (const Header& each : headers)
     fields.push_back(http2_field(each.name, each.value));
   nghttp2_data_provider body{};
@@ -158,10 +170,11 @@ void Http2Client::Session::submit(std::unique_ptr<Stream> stream,
   stream->id = nghttp2_submit_request(http2.get(), nullptr, fields.data(), fields.size(),
                                       has_body ? &body : nullptr, stream.get());
   ASSERT(stream->id > 0);  // IDs last for 2^30 requests; a connection does not live as long.
-  streams.push_back(std::move(stream));
+  stream->session = this;
+  return streams.emplace_back(std::move(stream))->handle();
 }
 
-Http2Client::Http2Client(std::string scheme, std::string authority)
+Http2Client::Http2Client(std::string scheme, std::string authority, Callback<> on_cancel)
     : scheme_(std::move(scheme)),
       authority_(std::move(authority)),
       session_(std::make_unique<Session>()) {
@@ -173,6 +186,7 @@ Http2Client::Http2Client(std::string scheme, std::string authority)
   nghttp2_session* http2 = nullptr;
   ASSERT(nghttp2_session_client_new(&http2, callbacks, session_.get()) == 0);
   session_->http2.reset(http2);
+  session_->on_cancel = std::move(on_cancel);
   const nghttp2_settings_entry no_push{NGHTTP2_SETTINGS_ENABLE_PUSH, 0};
   nghttp2_submit_settings(http2, NGHTTP2_FLAG_NONE, &no_push, 1);
   nghttp2_session_set_local_window_size(http2, NGHTTP2_FLAG_NONE, 0, kWindowBytes);
@@ -184,23 +198,24 @@ bool Http2Client::accepts_requests() const {
   return nghttp2_session_check_request_allowed(session_->http2.get()) != 0;
 }
 
-void Http2Client::send(Request request, ClientEvents& events) {
+Handle Http2Client::send(Request request, ClientEvents& events) {
   auto stream = std::make_unique<Stream>();
   stream->events = &events;
   stream->body = std::move(request.body);
   if (!request.query.empty()) request.path += "?" + request.query;
-  session_->submit(std::move(stream),
-                   {http2_field(":method", request.method), http2_field(":scheme", scheme_),
-                    http2_field(":authority", authority_), http2_field(":path", request.path)},
-                   request.headers);
+  return session_->submit(
+      std::move(stream),
+      {http2_field(":method", request.method), http2_field(":scheme", scheme_),
+       http2_field(":authority", authority_), http2_field(":path", request.path)},
+      request.headers);
 }
 
-void Http2Client::open_duplex(const std::vector<Header>& headers, DuplexEvents& events) {
+Handle Http2Client::open_duplex(const std::vector<Header>& headers, DuplexEvents& events) {
   auto stream = std::make_unique<Stream>();
   stream->events = stream->duplex = &events;
-  session_->submit(std::move(stream),
-                   {http2_field(":method", "CONNECT"), http2_field(":authority", kDuplexAuthority)},
-                   headers);
+  return session_->submit(
+      std::move(stream),
+      {http2_field(":method", "CONNECT"), http2_field(":authority", kDuplexAuthority)}, headers);
 }
 
 Http2Client::Stream* Http2Client::stream_of(const ClientEvents& events) const {
@@ -222,16 +237,6 @@ void Http2Client::write(const DuplexEvents& events, std::string_view bytes) {
 size_t Http2Client::backlog(const DuplexEvents& events) const {
   const Stream* stream = stream_of(events);
   return stream == nullptr ? 0 : stream->body.size() - stream->sent;
-}
-
-void Http2Client::forget(const ClientEvents& events) {
-  for (const auto& each : session_->streams) {
-    if (each->events != &events) continue;
-    each->events = nullptr;
-    std::string().swap(each->body);
-    each->sent = 0;
-    nghttp2_submit_rst_stream(session_->http2.get(), NGHTTP2_FLAG_NONE, each->id, NGHTTP2_CANCEL);
-  }
 }
 
 bool Http2Client::awaits_response() const {

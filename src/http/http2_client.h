@@ -8,29 +8,30 @@
 #include <string_view>
 #include <vector>
 
+#include "base/callback.h"
 #include "base/result.h"
 #include "http/client.h"
 
 namespace coracle::http {
 
 // Events come only from receive(), next_output(), report_sent() and fail_all(). They may send and
-// forget requests, but must neither call those four nor destroy this object.
+// cancel requests, but must neither call those four nor destroy this object.
 class Http2Client final {
  public:
   // Of a response's header and trailer together. A larger one fails its request.
   static constexpr size_t kHeaderBytesMax = 64 * 1024;
 
-  Http2Client(std::string scheme, std::string authority);
+  // `on_cancel` is called when the handle of a request has cancelled it, which leaves output.
+  Http2Client(std::string scheme, std::string authority, Callback<> on_cancel = {});
   ~Http2Client();
   Http2Client(const Http2Client&) = delete;
   Http2Client& operator=(const Http2Client&) = delete;
 
   bool accepts_requests() const;  // until a GOAWAY
-  void send(Request request, ClientEvents& events);
-  void open_duplex(const std::vector<Header>& headers, DuplexEvents& events);  // see duplex.h
+  Handle send(Request request, ClientEvents& events);
+  Handle open_duplex(const std::vector<Header>& headers, DuplexEvents& events);  // see duplex.h
   void write(const DuplexEvents& events, std::string_view bytes);
   size_t backlog(const DuplexEvents& events) const;
-  void forget(const ClientEvents& events);  // cancels its requests; no event follows
   bool awaits_response() const;
   void ping();
 

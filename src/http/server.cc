@@ -37,7 +37,6 @@ class Server::State final : public port::Acceptor,
       : around_{clock, site, budget, *this},
         patience_(clock.timer(*this)),
         next_turn_(clock.timer(*this)) {}
-  ~State() { around_.clock.cancel_turn_end(*this); }
 
   void on_accept(std::unique_ptr<port::Stream> stream) override;
   void on_handshake_input() override { around_.clock.at_turn_end(*this); }

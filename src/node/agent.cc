@@ -31,7 +31,6 @@ Agent::Agent(api::Client& client, const AgentPorts& ports, AgentOptions options)
     : node_(client, ports, std::move(options)) {}
 
 Agent::~Agent() {
-  if (started_) node_.client.unsubscribe(*this);
   shutdown_.reset();
   pods_.close();  // The actors use members that are destroyed before the table.
 }
@@ -52,7 +51,7 @@ Result<> Agent::start() {
   }
   health_.check_at_start();
   watch_clock();
-  node_.client.subscribe(*this);
+  subscription_ += node_.client.subscribe({this, &Agent::on_change});
   started_ = true;
   TickListener& ticks = *this;
   registration_.start({node_.machine, runtime_, images_.store(), evictor_.pressure(), node_events_,

@@ -36,7 +36,6 @@ ImageOptions image_options(port::Disk& disk, const AgentOptions& options);
 class Agent final : public api::PodLogs,
                     public api::PodStreams,
                     public api::UsageSource,
-                    api::Feed,
                     TickListener {
  public:
   Agent(api::Client& client, const AgentPorts& ports, AgentOptions options);
@@ -93,7 +92,7 @@ class Agent final : public api::PodLogs,
   NodeContext& context() { return node_; }
 
  private:
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_lease_tick() override;
   void choose_heartbeat();
   void find_ip6();
@@ -147,6 +146,7 @@ class Agent final : public api::PodLogs,
   TickListener* tick_listener_ = nullptr;
   Duration clock_lead_;  // of the time of day before that of timers
   bool started_ = false;
+  Handle subscription_;
 };
 
 }  // namespace coracle::node

@@ -77,10 +77,6 @@ KubeletAuth::KubeletAuth(api::Client& client,
       options_(std::move(options)),
       listener_(listener) {}
 
-KubeletAuth::~KubeletAuth() {
-  client_.forget(*this);
-}
-
 void KubeletAuth::check(http::Request&& request, http::Response& response) {
   Check check{std::move(request), &response};
   std::string().swap(check.request.body);  // no path reads one
@@ -186,7 +182,10 @@ void KubeletAuth::advance(Check check) {
     return decide(check, taken);
   if (check.response != nullptr) check.response->hold(2 * review->body.size());
   waiting_.emplace(++last_token_, std::move(check));
-  client_.submit(std::move(*review), *this, last_token_);
+  calls_ += client_.submit(std::move(*review),
+                           [this, token = last_token_](Result<api::ObjectRef> answer) {
+                             on_answer(token, std::move(answer));
+                           });
 }
 
 void KubeletAuth::remember(const Check& check, Duration life) {

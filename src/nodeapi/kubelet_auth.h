@@ -33,7 +33,7 @@ struct AuthOptions {
 // The subresources of a Node that grant a path, in the order in which they are tried.
 std::vector<std::string_view> subresources_of(std::string_view path);
 
-class KubeletAuth final : api::Caller {
+class KubeletAuth final {
  public:
   class Listener {
    public:
@@ -51,7 +51,6 @@ class KubeletAuth final : api::Caller {
               budget::Pool& reviews,
               AuthOptions options,
               Listener& listener);
-  ~KubeletAuth();
   KubeletAuth(const KubeletAuth&) = delete;
   KubeletAuth& operator=(const KubeletAuth&) = delete;
 
@@ -81,7 +80,7 @@ class KubeletAuth final : api::Caller {
   static void set_user(Check& check, std::string user);
   void remember(const Check& check, Duration life);
   void decide(const Check& check, const Result<>& decision);
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
 
   api::Client& client_;
   port::Clock& clock_;
@@ -91,6 +90,7 @@ class KubeletAuth final : api::Caller {
   std::map<uint64_t, Check> waiting_;
   std::map<std::string, Cached> cache_;
   uint64_t last_token_ = 0;
+  Handle calls_;
 };
 
 }  // namespace coracle::nodeapi

@@ -32,7 +32,6 @@ class PodLogRouter final : public api::PodLogs, public streams::Agents, port::Tu
                port::Network& network,
                port::Random& random,
                LogRouterOptions options);
-  ~PodLogRouter() { clock_.cancel_turn_end(*this); }
   PodLogRouter(const PodLogRouter&) = delete;
   PodLogRouter& operator=(const PodLogRouter&) = delete;
 

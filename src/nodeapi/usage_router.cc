@@ -21,10 +21,9 @@ constexpr size_t kAnswerBytesMax = 1024 * 1024;  // 250 pods of four containers 
 // One node asked. It notes what came; on_turn_end() tells, so that nobody is called from inside.
 class UsageRouter::Question final : http::ClientEvents, port::Alarm {
  public:
-  Question(UsageRouter& router, api::UsageSink& sink, uint64_t token)
+  Question(UsageRouter& router, Callback<Result<api::NodeUsage>> done)
       : router_(router),
-        sink_(&sink),
-        token_(token) {}
+        done_(std::move(done)) {}
 
   void ask_remote(const streams::Agent& agent) {
     client_ = std::make_unique<http::Client>(router_.clock_, router_.agents_.network_to(agent.node),
@@ -44,12 +43,11 @@ class UsageRouter::Question final : http::ClientEvents, port::Alarm {
     answer_ = std::move(usage);
     router_.clock_.at_turn_end(router_);
   }
-  bool asked_by(const api::UsageSink& sink) const { return sink_ == &sink; }
-  void drop() { sink_ = nullptr; }
-  bool over() const { return answer_.has_value() || sink_ == nullptr; }
+
+  bool over() const { return answer_.has_value() || !done_.is_pending(); }
   void tell() {
     if (client_ != nullptr) client_->close();
-    if (sink_ != nullptr) sink_->on_usage(token_, std::move(*answer_));
+    if (answer_) done_.complete(std::move(*answer_));
   }
 
  private:
@@ -67,8 +65,7 @@ class UsageRouter::Question final : http::ClientEvents, port::Alarm {
   void on_alarm(port::Timer&) override { on_failed("no response within 5s"); }
 
   UsageRouter& router_;
-  api::UsageSink* sink_;
-  const uint64_t token_;
+  Callback<Result<api::NodeUsage>> done_;
   std::unique_ptr<http::Client> client_;
   std::unique_ptr<port::Timer> timer_;
   int status_ = 0;
@@ -81,15 +78,17 @@ UsageRouter::UsageRouter(port::Clock& clock, budget::Pool& memory, streams::Agen
       memory_(memory),
       agents_(agents) {}
 
-UsageRouter::~UsageRouter() {
-  clock_.cancel_turn_end(*this);
+UsageRouter::~UsageRouter() = default;
+
+Handle UsageRouter::ask_usage(const std::string& node, Callback<Result<api::NodeUsage>> done) {
+  Handle handle = done.handle();
+  questions_.push_back(std::make_unique<Question>(*this, std::move(done)));
+  ask(node, *questions_.back());
+  return handle;
 }
 
-void UsageRouter::ask_usage(const std::string& node, api::UsageSink& sink, uint64_t token) {
-  const bool is_full = questions_.size() >= kQuestionsMax;
-  questions_.push_back(std::make_unique<Question>(*this, sink, token));
-  Question& question = *questions_.back();
-  if (is_full)
+void UsageRouter::ask(const std::string& node, Question& question) {
+  if (questions_.size() > kQuestionsMax)
     return question.answer(
         fail(Code::kTooManyRequests, "too many concurrent requests to nodes; try again later"));
   const Result<std::optional<streams::Agent>> agent = agents_.agent_of(node);
@@ -98,15 +97,6 @@ void UsageRouter::ask_usage(const std::string& node, api::UsageSink& sink, uint6
   if (local_ == nullptr)
     return question.answer(fail(Code::kUnavailable, "the node has not started yet"));
   question.answer(local_->usage());
-}
-
-void UsageRouter::forget(api::UsageSink& sink) {
-  for (const auto* list : {&questions_, &told_}) {
-    for (const auto& question : *list) {
-      if (question->asked_by(sink)) question->drop();
-    }
-  }
-  clock_.at_turn_end(*this);
 }
 
 void UsageRouter::on_turn_end() {

@@ -23,11 +23,11 @@ class UsageRouter final : public api::Usages, port::TurnEnd {
 
   void use_local(api::UsageSource* local) { local_ = local; }  // null: none yet
 
-  void ask_usage(const std::string& node, api::UsageSink& sink, uint64_t token) override;
-  void forget(api::UsageSink& sink) override;
+  Handle ask_usage(const std::string& node, Callback<Result<api::NodeUsage>> done) override;
 
  private:
   class Question;
+  void ask(const std::string& node, Question& question);
   void on_turn_end() override;
 
   port::Clock& clock_;

@@ -39,7 +39,6 @@ Peers::Peers(PeersOptions options, port::Clock& clock, port::Network& network, p
 
 Peers::~Peers() {
   delivery_.events = nullptr;
-  clock_.cancel_turn_end(*this);
 }
 
 Result<std::unique_ptr<Peers>> Peers::open(PeersOptions options,

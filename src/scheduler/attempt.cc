@@ -118,7 +118,10 @@ api::EventRecorder& Scheduler::events_of(const api::Object& pod) {
 
 uint64_t Scheduler::submit(api::Call call) {
   ++under_way_;
-  client_.submit(std::move(call), *this, next_token_);
+  calls_ +=
+      client_.submit(std::move(call), [this, token = next_token_](Result<api::ObjectRef> answer) {
+        on_answer(token, std::move(answer));
+      });
   return next_token_++;
 }
 

@@ -116,8 +116,6 @@ Scheduler::Scheduler(api::Client& client, port::Clock& clock, port::Random& rand
 
 Scheduler::~Scheduler() {
   stop();
-  client_.forget(*this);
-  clock_.cancel_turn_end(*this);
 }
 
 void Scheduler::add_profile(Profile profile) {

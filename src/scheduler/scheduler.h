@@ -28,11 +28,7 @@
 
 namespace coracle::scheduler {
 
-class Scheduler final : public api::Relocation,
-                        api::Informed,
-                        api::Caller,
-                        port::TurnEnd,
-                        port::Alarm {
+class Scheduler final : public api::Relocation, api::Informed, port::TurnEnd, port::Alarm {
  public:
   Scheduler(api::Client& client, port::Clock& clock, port::Random& random);
   ~Scheduler();
@@ -139,7 +135,7 @@ class Scheduler final : public api::Relocation,
   void on_found(const api::ObjectRef& object) override;
   void on_synced() override { clock_.at_turn_end(*this); }
   void on_change(const api::Change& change) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
   void see_node(const api::Change& change);
@@ -279,6 +275,7 @@ class Scheduler final : public api::Relocation,
   bool started_ = false;
   bool retry_due_ = false;
   bool telling_ = false;  // Events of bindings are under way
+  Handle calls_;
 };
 
 }  // namespace coracle::scheduler

@@ -55,12 +55,4 @@ void KeyTurns::end(const std::deque<Turn>::iterator& turn, ProposalQueue& queue)
   turns_.erase(turn);
 }
 
-void KeyTurns::forget(const Waiter& waiter) {
-  for (Turn& turn : turns_) {
-    for (Pending& pending : turn.delayed) {
-      if (pending.waiter == &waiter) pending.waiter = nullptr;
-    }
-  }
-}
-
 }  // namespace coracle::store

@@ -25,7 +25,6 @@ class KeyTurns {
   // Ends the turns of members that do not come back.
   void expire(Mono now, raft::Index applied, ProposalQueue& queue);
   void end_all(ProposalQueue& queue);
-  void forget(const Waiter& waiter);
 
  private:
   struct Turn {

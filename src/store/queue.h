@@ -17,9 +17,9 @@
 namespace coracle::store {
 
 struct Pending {
-  Proposal proposal;         // of this member; of another one only the claims and `contended`
-  raft::Payload foreign;     // or, on the leader, of another one: the encoded mutation
-  Waiter* waiter = nullptr;  // null: forgotten, or foreign
+  Proposal proposal;      // of this member; of another one only the claims and `contended`
+  raft::Payload foreign;  // or, on the leader, of another one: the encoded mutation
+  OutcomeCallback done;   // empty if it is foreign
   Mono arrived;
   bool lazy = false;
 
@@ -42,11 +42,6 @@ class ProposalQueue {
     pending_.pop_front();
     urgent_ -= first.lazy ? 0 : 1;
     return first;
-  }
-  void forget(const Waiter& waiter) {
-    for (Pending& pending : pending_) {
-      if (pending.waiter == &waiter) pending.waiter = nullptr;
-    }
   }
   // Takes out those for which `matches` says true.
   template <class F>

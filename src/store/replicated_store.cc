@@ -58,7 +58,6 @@ ReplicatedStore::ReplicatedStore(StoreParts parts)
 ReplicatedStore::~ReplicatedStore() {
   status_.set_destroyed();
   if (parts_.options.transport != nullptr) parts_.options.transport->stop();
-  parts_.clock.cancel_turn_end(*this);
   parts_.log_queue.drain();
   parts_.database_queue.drain();
   storage_.pins()->generation++;

@@ -52,14 +52,12 @@ class ReplicatedStore final : public Store,
   Result<std::vector<raft::Entry>> unapplied_entries() const { return raft_.unapplied_entries(); }
   Result<raft::EntryId> apply_unconfirmed(std::span<const raft::Entry> entries);
 
-  void propose(Proposal proposal, Waiter& waiter) override {
-    requests_.propose(std::move(proposal), waiter);
+  Handle propose(Proposal proposal, OutcomeCallback done) override {
+    return requests_.propose(std::move(proposal), std::move(done));
   }
-  void forget(Waiter& waiter) override { proposer_.forget(waiter); }
-  bool confirm(ReadWaiter& waiter, const ReadOptions& options) override {
-    return requests_.confirm(waiter, options);
+  Handle confirm(Callback<Result<>> done, const ReadOptions& options) override {
+    return requests_.confirm(std::move(done), options);
   }
-  void forget(ReadWaiter& waiter) override { requests_.forget(waiter); }
   raft::Term leading_term() const override;
   bool may_serve_cached() const override;
   uint64_t delivered_version() const override { return storage_.state().delivered(); }
@@ -83,8 +81,9 @@ class ReplicatedStore final : public Store,
   Result<uint64_t> count(const std::string& prefix, const std::string& after) const override {
     return storage_.state().count(prefix, after);
   }
-  void subscribe(api::Feed& feed) override { storage_.state().subscribe(feed); }
-  void unsubscribe(api::Feed& feed) override { storage_.state().unsubscribe(feed); }
+  Handle subscribe(api::ChangeCallback on_change) override {
+    return storage_.state().subscribe(std::move(on_change));
+  }
   Result<Position> position_after(uint64_t version, std::string prefix) const override {
     return storage_.state().position_after(version, std::move(prefix));
   }

@@ -168,31 +168,23 @@ void StateMachine::commit(const Mutation& mutation,
   fresh_.push_back(change);
 }
 
-// Feeds may subscribe, unsubscribe and propose from inside a change.
-void StateMachine::notify_feeds(const api::Change& change) {
-  for (size_t i = 0; i < feeds_.size(); ++i) {
-    const Subscription subscription = feeds_[i];
-    if (subscription.feed == nullptr || change.version <= subscription.since) continue;
-    subscription.feed->on_change(change);
-  }
+// The subscriber has already seen what is applied but not yet delivered.
+Handle StateMachine::subscribe(api::ChangeCallback on_change) {
+  return feeds_.add(
+      [since = applied_, callback = std::move(on_change)](const api::Change& change) mutable {
+        if (change.version > since) callback(change);
+      });
 }
 
+// Subscribers may subscribe, cancel and propose from inside a change.
 void StateMachine::deliver_changes() {
   const std::vector<api::Change> changes = std::exchange(fresh_, {});
   delivering_ = true;
   for (const api::Change& change : changes) {
-    notify_feeds(change);
+    feeds_.notify(change);
     delivered_ = change.version;
   }
   delivering_ = false;
-  std::erase_if(feeds_,
-                [](const Subscription& subscription) { return subscription.feed == nullptr; });
-}
-
-void StateMachine::unsubscribe(api::Feed& feed) {
-  for (Subscription& subscription : feeds_) {
-    if (subscription.feed == &feed) subscription.feed = nullptr;
-  }
 }
 
 // Changes go into the index meanwhile, whether this has come to their keys or not.

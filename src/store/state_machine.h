@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/subscribers.h"
 #include "port/clock.h"
 #include "store/disk/rows.h"
 #include "store/entry.h"
@@ -85,16 +86,11 @@ class StateMachine final : DamageListener {
                                      const std::string& after,
                                      uint64_t at) const;
   Result<uint64_t> count(const std::string& prefix, const std::string& after) const;
-  void subscribe(api::Feed& feed) { feeds_.push_back({&feed, applied_}); }
-  void unsubscribe(api::Feed& feed);
+  Handle subscribe(api::ChangeCallback on_change);
   Result<Position> position_after(uint64_t version, std::string prefix) const;
   RingRead read(Position& position, api::Change& change) const;
 
  private:
-  struct Subscription {
-    api::Feed* feed = nullptr;
-    uint64_t since = 0;
-  };
   // False: the visitor stopped, or something had to be left out.
   bool visit_range(const api::Kind& kind,
                    std::string after,
@@ -110,7 +106,6 @@ class StateMachine final : DamageListener {
               const api::Change& change,
               const std::optional<Stored>& before);
   void index_row(ViewRow& row) const;
-  void notify_feeds(const api::Change& change);
   Result<> tell(const ViewRow* was, const ViewRow* is);
 
   port::Clock& clock_;
@@ -130,7 +125,7 @@ class StateMachine final : DamageListener {
   bool delivering_ = false;
   std::unique_ptr<SnapshotComparison> comparison_;
   std::map<std::string, std::optional<Stored>, std::less<>> looked_up_;
-  std::vector<Subscription> feeds_;
+  Subscribers<const api::Change&> feeds_;
   std::vector<api::Change> fresh_;  // applied in this turn
   mutable uint64_t damaged_rows_ = 0;
   mutable std::vector<std::string> damaged_;

@@ -56,28 +56,10 @@ struct Proposal {
   bool background = false;  // an Event of Coracle's own components, which do not wait for it
 };
 
-// Outlives the proposal or calls Store::forget first.
-class Waiter {
- public:
-  // Exactly once. Errors: kAlreadyExists or kConflict (the expectation did not hold when the entry
-  // was applied; nothing changed), kTooManyRequests (queue full), kUnavailable (disk full or quota:
-  // no leader: retry later), kTimeout (outcome unknown).
-  virtual void on_outcome(Result<api::Change> outcome) = 0;
-
- protected:
-  ~Waiter() = default;
-};
-
-// Outlives the question or calls Store::forget first.
-class ReadWaiter {
- public:
-  // Exactly once: what is applied here is now as new as anything that was acknowledged before the
-  // question. Errors: kUnavailable (no leader, or no quorum behind it: retry later).
-  virtual void on_confirmed(Result<> outcome) = 0;
-
- protected:
-  ~ReadWaiter() = default;
-};
+// Errors: kAlreadyExists or kConflict (the expectation did not hold when the entry was applied;
+// nothing changed), kTooManyRequests (queue full), kUnavailable (disk full or quota: no leader:
+// retry later), kTimeout (outcome unknown).
+using OutcomeCallback = Callback<Result<api::Change>>;
 
 struct ReadOptions {
   // The leader only waits for what it knows to be committed, and does not ask a quorum whether it
@@ -158,13 +140,13 @@ class Store : public api::State {
  public:
   virtual ~Store() = default;
 
-  virtual void propose(Proposal proposal, Waiter& waiter) = 0;
-  virtual void forget(Waiter& waiter) = 0;  // its proposals go on; the outcome is dropped
+  // A cancelled proposal goes on, and only its outcome is dropped.
+  virtual Handle propose(Proposal proposal, OutcomeCallback done) = 0;
 
-  // Asks a quorum that reads from here on miss nothing that was acknowledged before. True: they do
-  // not, and nobody is called; so it always is for a single voter.
-  virtual bool confirm(ReadWaiter& waiter, const ReadOptions& options = {}) = 0;
-  virtual void forget(ReadWaiter& waiter) = 0;
+  // Asks a quorum that reads from here on miss nothing that was acknowledged before. The error
+  // is kUnavailable: there is no leader, or no quorum behind it. A handle that is not pending means
+  // that they miss nothing already, as always for a single voter; `done` is then not called.
+  virtual Handle confirm(Callback<Result<>> done, const ReadOptions& options = {}) = 0;
   // Standing::term while Standing::leading, otherwise 0.
   virtual raft::Term leading_term() const = 0;
   // Whether the state may be shown without confirm(): it is no older than anything that this member
@@ -200,11 +182,10 @@ class Store : public api::State {
                                  const std::string& after) const = 0;  // newest state
 
   // Reactors: every change, in order, called at the end of the turn that applied it.
-  virtual void subscribe(api::Feed& feed) = 0;
-  virtual void unsubscribe(api::Feed& feed) = 0;
+  virtual Handle subscribe(api::ChangeCallback on_change) = 0;
 
-  // Watchers: pull. A Feed tells when there is something new. kExpired if `version` is older than
-  // the ring reaches for the keys below `prefix` (empty: for all keys).
+  // Watchers: pull. A subscription shows when there is something new. kExpired if `version` is
+  // older than the ring reaches for the keys below `prefix` (empty: for all keys).
   virtual Result<Position> position_after(uint64_t version, std::string prefix = {}) const = 0;
   virtual RingRead read(Position& position,
                         api::Change& change) const = 0;  // kChange: position moved on

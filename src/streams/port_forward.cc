@@ -24,7 +24,6 @@ constexpr size_t kForwardsMax = 128;
 class PortForward : public Session, protected ForwardCarrier, port::TurnEnd {
  public:
   explicit PortForward(const Place& place) : place_(place), pod_(place.pod) {}
-  ~PortForward() override { place_.clock.cancel_turn_end(*this); }
   void on_drained() final {
     for (const auto& each : forwards_)
       each->resume();

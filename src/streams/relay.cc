@@ -49,7 +49,6 @@ class Relay final : public Session, http::Upgraded, http::DuplexEvents, port::Tu
     timer_->arm(place.clock.now() + kAnswerWithin);
     agent_.upgrade(request, *this, http::IfStalled::kFail);
   }
-  ~Relay() override { place_.clock.cancel_turn_end(*this); }
   void on_drained() override {
     if (!over_) agent_.pause(false);
   }

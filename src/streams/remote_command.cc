@@ -40,7 +40,6 @@ class CommandSession final : public Session,
         pod_(place.pod),
         command_(std::move(command)),
         timer_(place.clock.timer(*this)) {}
-  ~CommandSession() override { place_.clock.cancel_turn_end(*this); }
   Result<> open();
   void on_drained() override;
   bool detach(SessionOwner& owner) override;
@@ -236,7 +235,7 @@ bool CommandSession::detach(SessionOwner& owner) {
   over_ = true;
   keeper_ = &owner;
   running_->on_client_gone();
-  place_.clock.cancel_turn_end(*this);
+  cancel_turn_end();
   if (!std::exchange(input_over_, true)) running_->close_input();
   if (std::exchange(output_paused_, false)) running_->pause_output(false);
   return true;

@@ -95,7 +95,11 @@ TYPED_TEST_P(ClockContract, TurnEndCanBeCancelled) {
   Ender kept;
   clock.at_turn_end(cancelled);
   clock.at_turn_end(kept);
-  clock.cancel_turn_end(cancelled);
+  cancelled.cancel_turn_end();
+  {
+    Ender destroyed;
+    clock.at_turn_end(destroyed);
+  }
   ASSERT_TRUE(this->port_.run_until([&] { return kept.ends > 0; }, kSoon));
   EXPECT_EQ(cancelled.ends, 0);
 }
@@ -125,7 +129,6 @@ TYPED_TEST_P(ClockContract, TurnEndAskedFromATimerNeedsNoFurtherInput) {
 TYPED_TEST_P(ClockContract, TurnEndThatAsksAgainDoesNotStarveTimers) {
   struct Restless : port::TurnEnd {
     explicit Restless(port::Clock& clock_in) : clock(clock_in) {}
-    ~Restless() { clock.cancel_turn_end(*this); }
     void on_turn_end() override {
       ends++;
       if (!resting) clock.at_turn_end(*this);

@@ -15,7 +15,7 @@
 
 namespace coracle::sim {
 
-class History final : public api::Feed {
+class History final {
  public:
   using Objects = std::map<std::string, api::ObjectRef>;  // by storage key
 
@@ -23,7 +23,7 @@ class History final : public api::Feed {
 
   // A store was opened: takes in what it replayed and nobody was told of, compares everything.
   void resume(const store::Store& store);
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void forget();  // the details up to now; a world that lives for days would not fit into memory
 
   const std::vector<api::Change>& changes() const { return changes_; }

@@ -46,7 +46,7 @@ Result<> House::build(Rooms& rooms) {
   const uint64_t planned = std::exchange(power_off_at, 0);
   history_.resume(*rooms.store);
   if (planned > 0) power_off_at = std::max(planned, machine_.disk().platter().operations() + 1);
-  rooms.store->subscribe(history_);
+  subscription_ = rooms.store->subscribe({&history_, &History::on_change});
 
   apiserver::ServerOptions options;
   options.token_key_pem = testing_certificates::kServerKey;
@@ -74,7 +74,7 @@ Result<> House::build(Rooms& rooms) {
   rooms.gauges = std::make_unique<Gauges>(history_);
   rooms.controllers->read_metrics_from(*rooms.gauges);
   rooms.controllers->sign_with(*this);
-  rooms.store->membership().listen(*this);
+  subscription_ += rooms.store->membership().subscribe_to_heartbeats({this, &House::on_node_alive});
   rooms.controllers->start();
   rooms.scheduler->start();
   return {};

@@ -22,7 +22,7 @@ namespace coracle::sim {
 
 inline constexpr uint16_t kApiPort = 6443;
 
-class House final : store::StandingListener, controllers::Signer {
+class House final : controllers::Signer {
  public:
   House(port_sim::Machine& machine, History& history);
   ~House() { demolish(); }
@@ -59,8 +59,7 @@ class House final : store::StandingListener, controllers::Signer {
     std::unique_ptr<http::Server> http;
     ~Rooms();
   };
-  void on_standing() override {}
-  void on_node_alive(std::string_view node) override { rooms_->controllers->heard_of(node); }
+  void on_node_alive(std::string_view node) { rooms_->controllers->heard_of(node); }
   // The key of the tests' authority is not kept: everybody gets the same certificate.
   Result<std::string> sign(const pki::CertificateOptions&, std::string_view) override;
   Result<> build(Rooms& rooms);
@@ -74,6 +73,7 @@ class House final : store::StandingListener, controllers::Signer {
   store::StoreOptions options_;
   std::unique_ptr<Rooms> rooms_;
   uint64_t life_ = 0;
+  Handle subscription_;
 };
 
 }  // namespace coracle::sim

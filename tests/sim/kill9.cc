@@ -55,7 +55,7 @@ std::string report(const char* what, int key, uint64_t count, uint64_t version) 
   return line;
 }
 
-class Counter : public store::Waiter {
+class Counter {
  public:
   Counter(store::Store& store, int key) : store_(store), key_(key) {
     const api::ObjectRef object = store.get(api::kConfigMap, "n", name());
@@ -66,11 +66,11 @@ class Counter : public store::Waiter {
   }
   void raise() {
     say(report("try", key_, count_ + 1, 0));
-    store_.propose({store::Operation::kPut, &api::kConfigMap, "n", name(),
-                    counter_text(key_, count_ + 1), version_},
-                   *this);
+    calls_ += store_.propose({store::Operation::kPut, &api::kConfigMap, "n", name(),
+                              counter_text(key_, count_ + 1), version_},
+                             {this, &Counter::on_outcome});
   }
-  void on_outcome(Result<api::Change> outcome) override {
+  void on_outcome(Result<api::Change> outcome) {
     if (!outcome) {
       say("error " + outcome.error().message + "\n");
       _exit(4);
@@ -87,6 +87,7 @@ class Counter : public store::Waiter {
   int key_;
   uint64_t count_ = 0;
   uint64_t version_ = 0;
+  Handle calls_;
 };
 
 int write_for_ever(const std::string& directory) {

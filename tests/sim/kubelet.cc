@@ -49,7 +49,7 @@ Kubelet::Kubelet(port::Clock& clock, size_t number, uint64_t seed, Findings& fin
 void Kubelet::attach(api::Client& client) {
   if (client_ != nullptr) return;
   client_ = &client;
-  client.subscribe(*this);
+  subscription_ += client.subscribe({this, &Kubelet::on_change});
   std::map<std::string, std::string> kept;
   api::for_each(client.state(), api::kPod, {}, [&](const api::ObjectRef& pod) {
     if (!is_mine(*pod)) return;
@@ -66,8 +66,8 @@ void Kubelet::attach(api::Client& client) {
 
 void Kubelet::detach() {
   if (client_ == nullptr) return;
-  client_->unsubscribe(*this);
-  client_->forget(*this);
+  subscription_.cancel();
+  calls_.cancel();
   client_ = nullptr;
   timer_->disarm();
   due_.clear();
@@ -284,7 +284,9 @@ void Kubelet::renew_lease() {
 }
 
 void Kubelet::submit(api::Call call, uint64_t token) {
-  client_->submit(std::move(call), *this, token);
+  calls_ += client_->submit(std::move(call), [this, token](Result<api::ObjectRef> answer) {
+    on_answer(token, std::move(answer));
+  });
 }
 
 void Kubelet::on_answer(uint64_t token, Result<api::ObjectRef> answer) {

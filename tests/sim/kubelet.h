@@ -18,7 +18,7 @@
 
 namespace coracle::sim {
 
-class Kubelet final : api::Feed, api::Caller, port::Alarm {
+class Kubelet final : port::Alarm {
  public:
   // `number` counts in kNodeNames.
   Kubelet(port::Clock& clock, size_t number, uint64_t seed, Findings& findings);
@@ -36,8 +36,8 @@ class Kubelet final : api::Feed, api::Caller, port::Alarm {
  private:
   using PodName = std::pair<std::string, std::string>;
 
-  void on_change(const api::Change& change) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_change(const api::Change& change);
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
   bool is_mine(const api::Object& pod) const;
   void look_later(const PodName& pod);
@@ -66,6 +66,8 @@ class Kubelet final : api::Feed, api::Caller, port::Alarm {
   Mono lease_due_;
   Mono lease_write_due_;
   Mono volumes_due_;
+  Handle calls_;
+  Handle subscription_;
 };
 using Kubelets = std::vector<std::unique_ptr<Kubelet>>;
 

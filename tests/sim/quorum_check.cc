@@ -142,7 +142,8 @@ void QuorumLife::check_configuration_is_durable() {
   store::Member added;
   added.name = "last";
   added.addresses = {"192.0.2.99:6444"};
-  leader.put_member(added, *asked_.emplace_back(std::make_unique<StoreGroup::Change>()));
+  asked_.push_back(std::make_unique<StoreGroup::Change>());
+  asked_.back()->handle += leader.put_member(added, asked_.back()->callback());
   const auto knows_it = [&] {
     return std::ranges::count(peer->store->membership().members(), added.name,
                               &store::Member::name) > 0;

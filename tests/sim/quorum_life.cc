@@ -32,10 +32,10 @@ uint64_t value_in(std::string_view text) {
   return parse_unsigned(rest.substr(0, rest.find('"'))).value_or(0);
 }
 
-class QuorumLife::Witness final : public api::Feed {
+class QuorumLife::Witness final {
  public:
   Witness(QuorumLife& life, raft::NodeId id, uint64_t from) : life_(life), id_(id), last_(from) {}
-  void on_change(const api::Change& change) override {
+  void on_change(const api::Change& change) {
     // What a snapshot changed comes with the snapshot's version, which the ring does not hold.
     const store::Store* store = life_.group_.find(id_)->store.get();
     if (store == nullptr || !store->position_after(change.version - 1)) return;
@@ -44,6 +44,8 @@ class QuorumLife::Witness final : public api::Feed {
     life_.told(id_, change);
   }
 
+  Handle subscription;
+
  private:
   QuorumLife& life_;
   raft::NodeId id_;
@@ -51,7 +53,7 @@ class QuorumLife::Witness final : public api::Feed {
 };
 
 // One operation at a time, through whichever member is up.
-class QuorumLife::Client final : store::Waiter, store::ReadWaiter {
+class QuorumLife::Client final {
  public:
   explicit Client(QuorumLife& life) : life_(life) {}
 
@@ -73,7 +75,8 @@ class QuorumLife::Client final : store::Waiter, store::ReadWaiter {
     operation_ = {};
     operation_.called = since_.ns;
     if (!reading_) return write(*peer.store);
-    if (peer.store->confirm(*this)) on_confirmed({});
+    confirmation_ = peer.store->confirm({this, &Client::on_confirmed});
+    if (!confirmation_.is_pending()) on_confirmed({});
   }
   // The member it talks to is about to go: it will never hear.
   void hang_up(raft::NodeId id) {
@@ -93,14 +96,13 @@ class QuorumLife::Client final : store::Waiter, store::ReadWaiter {
     operation_.value = deletes ? 0 : life_.next_value_++;
     const size_t filler = life_.dice().chance(10) ? 1500 : life_.dice().below(150);
     std::string text = deletes ? "" : text_of(name_, operation_.value, filler);
-    store.propose({deletes ? store::Operation::kDelete : store::Operation::kPut, &api::kConfigMap,
-                   "n", name_, std::move(text), version},
-                  *this);
+    calls_ += store.propose({deletes ? store::Operation::kDelete : store::Operation::kPut,
+                             &api::kConfigMap, "n", name_, std::move(text), version},
+                            {this, &Client::on_outcome});
   }
   void give_up() {
-    store::Store& store = life_.group_.store(peer_);
-    store.forget(static_cast<store::Waiter&>(*this));
-    store.forget(static_cast<store::ReadWaiter&>(*this));
+    calls_.cancel();
+    confirmation_.cancel();
     peer_ = raft::kNobody;
     if (reading_) return;
     operation_.answered = kNever;
@@ -112,7 +114,7 @@ class QuorumLife::Client final : store::Waiter, store::ReadWaiter {
     operation_.answered = life_.world_.now().ns;
     life_.histories_[key_].push_back(operation_);
   }
-  void on_outcome(Result<api::Change> outcome) override {
+  void on_outcome(Result<api::Change> outcome) {
     if (outcome) {
       life_.told(peer_, *outcome);
       life_.known_[key_] = {operation_.value == 0 ? 0 : outcome->version, operation_.value};
@@ -132,7 +134,7 @@ class QuorumLife::Client final : store::Waiter, store::ReadWaiter {
     if (code != Code::kTimeout) life_.fail("a write was refused: " + outcome.error().message);
     give_up();
   }
-  void on_confirmed(Result<> outcome) override {
+  void on_confirmed(Result<> outcome) {
     if (!outcome) {
       peer_ = raft::kNobody;
       return;
@@ -152,6 +154,8 @@ class QuorumLife::Client final : store::Waiter, store::ReadWaiter {
   std::string key_;
   bool reading_ = false;
   Operation operation_;
+  Handle calls_;
+  Handle confirmation_;
 };
 
 QuorumLife::QuorumLife(uint64_t seed) : world_(seed), group_(world_, seed) {
@@ -174,7 +178,7 @@ QuorumLife::~QuorumLife() {
 void QuorumLife::witness(Peer& peer) {
   auto& sees = witnesses_[peer.id];
   sees = std::make_unique<Witness>(*this, peer.id, peer.store->version());
-  peer.store->subscribe(*sees);
+  sees->subscription = peer.store->subscribe({sees.get(), &Witness::on_change});
 }
 
 void QuorumLife::act_all() {

@@ -29,7 +29,7 @@ void QuorumLife::trouble() {
 void QuorumLife::close(Peer& peer, bool power) {
   drop_clients(peer.id);
   for (auto& change : asked_)
-    peer.store->membership().forget(*change);
+    change->handle.cancel();
   figures_.crashes++;
   if (power) {
     group_.cut_power(peer);
@@ -128,13 +128,13 @@ void QuorumLife::change_members() {
   asked_.push_back(std::make_unique<StoreGroup::Change>());
   switch (dice().below(4)) {
     case 0:
-      if (members.size() > 3) desk.remove(id, *asked_.back());
+      if (members.size() > 3) asked_.back()->handle += desk.remove(id, asked_.back()->callback());
       break;
     case 1:
-      desk.promote(id, *asked_.back());
+      asked_.back()->handle += desk.promote(id, asked_.back()->callback());
       break;
     case 2:
-      desk.transfer(id, *asked_.back());
+      asked_.back()->handle += desk.transfer(id, asked_.back()->callback());
       break;
     default:
       if (members.size() < 7) static_cast<void>(group_.add(dice().chance(60)));

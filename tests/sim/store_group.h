@@ -31,13 +31,15 @@ class StoreGroup {
     bool up() const { return store != nullptr; }
   };
   static constexpr const char* kKeyFile = "/var/lib/coracle/pki/secrets.key";
-  struct Change : store::MembershipWaiter {
-    void on_membership(Result<> result) override {
+  struct Change {
+    void on_membership(Result<> result) {
       done = true;
       outcome = std::move(result);
     }
     bool done = false;
     Result<> outcome;
+    Callback<Result<>> callback() { return {this, &Change::on_membership}; }
+    Handle handle;
   };
 
   StoreGroup(port_sim::World& world, uint64_t seed)
@@ -153,7 +155,7 @@ class StoreGroup {
     member.name = "m" + std::to_string(++named_);
     member.wants_vote = voter;
     Change change;
-    desk.put_member(member, change);
+    change.handle += desk.put_member(member, change.callback());
     world_.run_until([&] { return change.done; }, seconds(20));
     if (!change.done) return fail(Code::kTimeout, "no answer");
     TRY(std::move(change.outcome));
@@ -174,9 +176,9 @@ class StoreGroup {
       if (member.id != old) continue;
       Change change;
       store::Membership& desk = leader()->store->membership();
-      desk.remove(old, change);
+      change.handle += desk.remove(old, change.callback());
       world_.run_until([&] { return change.done; }, seconds(20));
-      if (!change.done) desk.forget(change);
+      if (!change.done) change.handle.cancel();
       TRY(std::move(change.outcome));
       if (!change.done) return fail(Code::kTimeout, "no answer");
       break;

@@ -45,12 +45,12 @@ class StoreLife {
   uint64_t acknowledged() const { return acknowledged_; }
 
  private:
-  struct Promise : store::Waiter {
+  struct Promise {
     Promise(StoreLife& life_in, Verdict verdict_in, uint64_t version_in)
         : life(life_in),
           verdict(verdict_in),
           version(version_in) {}
-    void on_outcome(Result<api::Change> outcome) override {
+    void on_outcome(Result<api::Change> outcome) {
       answered = true;
       life.answered(*this, outcome);
     }
@@ -58,14 +58,17 @@ class StoreLife {
     Verdict verdict;
     uint64_t version;
     bool answered = false;
+    Callback<Result<api::Change>> callback() { return {this, &Promise::on_outcome}; }
+    Handle handle;
   };
-  struct Witness : api::Feed {
-    void on_change(const api::Change& change) override {
+  struct Witness {
+    void on_change(const api::Change& change) {
       in_order = in_order && change.version > last;
       last = change.version;
     }
     uint64_t last = 0;
     bool in_order = true;
+    Handle subscription;
   };
 
   port_sim::Dice& dice() { return world_.dice(); }
@@ -113,7 +116,7 @@ class StoreLife {
     }
     witness_ = Witness{};
     witness_.last = store_->version();
-    store_->subscribe(witness_);
+    witness_.subscription = store_->subscribe({&witness_, &Witness::on_change});
     return true;
   }
 
@@ -254,9 +257,10 @@ class StoreLife {
     const std::string text = deletes ? "" : text_of(kind, name);
     const Verdict verdict = model_.propose(key, text, expected);
     promises_.push_back(std::make_unique<Promise>(*this, verdict, model_.version()));
-    store_->propose({deletes ? store::Operation::kDelete : store::Operation::kPut, &kind, "n", name,
-                     text, expected},
-                    *promises_.back());
+    promises_.back()->handle +=
+        store_->propose({deletes ? store::Operation::kDelete : store::Operation::kPut, &kind, "n",
+                         name, text, expected},
+                        promises_.back()->callback());
   }
 
   void work() {

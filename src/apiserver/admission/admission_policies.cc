@@ -359,14 +359,10 @@ AdmissionPolicies::AdmissionPolicies(store::Store& store)
       validating_(store, api::kValidatingAdmissionPolicy, api::kValidatingAdmissionPolicyBinding),
       mutating_(store, api::kMutatingAdmissionPolicy, api::kMutatingAdmissionPolicyBinding) {}
 
-AdmissionPolicies::~AdmissionPolicies() {
-  if (started_) store_.unsubscribe(*this);
-}
-
 void AdmissionPolicies::start() {
   validating_.read_all();
   mutating_.read_all();
-  store_.subscribe(*this);
+  subscription_ += store_.subscribe({this, &AdmissionPolicies::on_change});
   started_ = true;
 }
 

@@ -16,10 +16,9 @@ namespace coracle::apiserver {
 
 struct Seen;
 
-class AdmissionPolicies final : api::Feed {
+class AdmissionPolicies final {
  public:
   explicit AdmissionPolicies(store::Store& store);
-  ~AdmissionPolicies();
   AdmissionPolicies(const AdmissionPolicies&) = delete;
   AdmissionPolicies& operator=(const AdmissionPolicies&) = delete;
 
@@ -45,12 +44,13 @@ class AdmissionPolicies final : api::Feed {
   };
   Result<> apply(Parts& parts, Request& request, const Terms& terms) const;
   std::vector<const api::Kind*> versions_to_make(const Request& request) const;
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
 
   store::Store& store_;
   PolicyTable validating_;
   PolicyTable mutating_;
   bool started_ = false;
+  Handle subscription_;
 };
 
 }  // namespace coracle::apiserver

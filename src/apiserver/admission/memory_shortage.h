@@ -11,10 +11,11 @@
 
 namespace coracle::apiserver {
 
-class MemoryShortage final : api::Feed {
+class MemoryShortage final {
  public:
-  explicit MemoryShortage(store::Store& store) : store_(store) { store.subscribe(*this); }
-  ~MemoryShortage() { store_.unsubscribe(*this); }
+  explicit MemoryShortage(store::Store& store) : store_(store) {
+    subscription_ += store.subscribe({this, &MemoryShortage::on_change});
+  }
   MemoryShortage(const MemoryShortage&) = delete;
   MemoryShortage& operator=(const MemoryShortage&) = delete;
 
@@ -23,7 +24,7 @@ class MemoryShortage final : api::Feed {
   Result<> admit_update(const Request& request) const;  // once the text to be stored is known
 
  private:
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   bool is_replacement(std::string_view uid) const;
   bool is_exempt(const Request& request) const;
 
@@ -34,6 +35,7 @@ class MemoryShortage final : api::Feed {
   std::map<std::string, size_t, std::less<>> lost_pods_;
   // The UIDs of the newest Pods that replace them, which may need claims, and of those claims.
   std::vector<std::string> replacements_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::apiserver

@@ -147,14 +147,10 @@ class Difference {
 
 }  // namespace
 
-Quotas::~Quotas() {
-  if (started_) store_.unsubscribe(*this);
-}
-
 void Quotas::start() {
   is_listed_ = true;
   store_.list(api::kResourceQuota, {}, *this);
-  if (!std::exchange(started_, true)) store_.subscribe(*this);
+  if (!std::exchange(started_, true)) subscription_ += store_.subscribe({this, &Quotas::on_change});
 }
 
 bool Quotas::visit(const api::ObjectRef& quota) {

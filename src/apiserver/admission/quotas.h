@@ -18,10 +18,9 @@
 
 namespace coracle::apiserver {
 
-class Quotas final : api::Feed, api::Visitor {
+class Quotas final : api::Visitor {
  public:
   Quotas(store::Store& store, port::Clock& clock) : store_(store), clock_(clock) {}
-  ~Quotas();
   Quotas(const Quotas&) = delete;
   Quotas& operator=(const Quotas&) = delete;
 
@@ -36,7 +35,7 @@ class Quotas final : api::Feed, api::Visitor {
   };
   using Counts = std::map<std::string, Count, std::less<>>;  // by the quota's name
 
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   bool visit(const api::ObjectRef& quota) override;
   void on_unreadable(std::string_view key) override;
   void on_quota(const api::Change& change);
@@ -50,6 +49,7 @@ class Quotas final : api::Feed, api::Visitor {
   bool started_ = false;
   bool is_listed_ = false;                                 // The names of all quotas are known.
   std::map<std::string, Counts, std::less<>> namespaces_;  // those that have quotas
+  Handle subscription_;
 };
 
 }  // namespace coracle::apiserver

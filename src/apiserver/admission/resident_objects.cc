@@ -95,10 +95,6 @@ const ResidentObjects::Group* ResidentObjects::group_of(const api::Kind& kind) {
   return nullptr;
 }
 
-ResidentObjects::~ResidentObjects() {
-  if (!totals_.empty()) store_.unsubscribe(*this);
-}
-
 void ResidentObjects::Totals::add(std::string_view ns, size_t bytes) {
   all += bytes;
   by_namespace[std::string(ns)] += bytes;
@@ -151,7 +147,7 @@ Result<> ResidentObjects::admit(const Parts& parts, const Request& request) {
   constexpr size_t kStatusChangeBytes = 128;
   const bool is_controller_update = request.stored && request.http.path.empty();
   if (after <= before + (is_controller_update ? kStatusChangeBytes : 0)) return {};
-  if (totals_.empty()) store_.subscribe(*this);
+  if (totals_.empty()) subscription_ += store_.subscribe({this, &ResidentObjects::on_change});
   const auto [entry, is_new] = totals_.try_emplace(group);
   if (is_new) entry->second = count(*group, parts.budget.memory);
   const Totals& totals = entry->second;

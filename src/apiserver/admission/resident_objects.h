@@ -14,10 +14,9 @@ namespace coracle::apiserver {
 
 struct Parts;
 
-class ResidentObjects final : api::Feed {
+class ResidentObjects final {
  public:
   explicit ResidentObjects(store::Store& store) : store_(store) {}
-  ~ResidentObjects();
   ResidentObjects(const ResidentObjects&) = delete;
   ResidentObjects& operator=(const ResidentObjects&) = delete;
 
@@ -36,11 +35,12 @@ class ResidentObjects final : api::Feed {
   };
 
   static const Group* group_of(const api::Kind& kind);
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   Totals count(const Group& group, budget::Pool& memory) const;
 
   store::Store& store_;
   std::map<const Group*, Totals> totals_;  // from the first write to a group on
+  Handle subscription_;
 };
 
 }  // namespace coracle::apiserver

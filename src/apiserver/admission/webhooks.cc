@@ -295,13 +295,11 @@ Result<> Webhooks::Round::take_object(json::Node patched, const api::Kind& as) {
   return {};
 }
 
-Webhooks::~Webhooks() {
-  if (started_) store_.unsubscribe(*this);
-}
+Webhooks::~Webhooks() = default;
 
 void Webhooks::start() {
   read_all();
-  store_.subscribe(*this);
+  subscription_ += store_.subscribe({this, &Webhooks::on_change});
   started_ = true;
 }
 

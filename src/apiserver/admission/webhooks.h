@@ -12,7 +12,7 @@
 
 namespace coracle::apiserver {
 
-class Webhooks final : api::Feed {
+class Webhooks final {
  public:
   explicit Webhooks(store::Store& store) : store_(store) {}
   ~Webhooks();
@@ -40,7 +40,7 @@ class Webhooks final : api::Feed {
     bool repeating = false;
   };
   static Result<Next> begin(Parts& parts, Exchange& exchange, const Terms& terms);
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void read_all();
   Result<> read(const api::Kind& kind, Configurations& all);
 
@@ -49,6 +49,7 @@ class Webhooks final : api::Feed {
   Configurations validating_;
   Result<> usable_;
   bool started_ = false;
+  Handle subscription_;
 };
 
 }  // namespace coracle::apiserver

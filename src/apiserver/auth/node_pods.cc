@@ -8,10 +8,6 @@
 
 namespace coracle::apiserver {
 
-NodePods::~NodePods() {
-  if (is_subscribed_) store_.unsubscribe(*this);
-}
-
 void NodePods::on_change(const api::Change& change) {
   const api::Object& pod = *change.after;
   if (cached_ && &pod.kind() == &api::kPod && cached_->pod.name == pod.name() &&
@@ -48,7 +44,7 @@ void NodePods::cache_references(std::string_view node, json::Node pod) {
   const std::vector<std::string_view> secrets = secrets_of(pod);
   const std::vector<std::string_view> config_maps = config_maps_of(pod);
   if (secrets.size() + config_maps.size() <= kFew) return;
-  if (!std::exchange(is_subscribed_, true)) store_.subscribe(*this);
+  if (!subscription_.is_pending()) subscription_ += store_.subscribe({this, &NodePods::on_change});
   const std::string ns(pod["metadata"]["namespace"].string());
   cached_ = {
       std::string(node), {&api::kPod, ns, std::string(pod["metadata"]["name"].string())}, {}};

@@ -13,10 +13,9 @@
 
 namespace coracle::apiserver {
 
-class NodePods final : api::Feed {
+class NodePods final {
  public:
   explicit NodePods(store::Store& store) : store_(store) {}
-  ~NodePods();
   NodePods(const NodePods&) = delete;
   NodePods& operator=(const NodePods&) = delete;
 
@@ -40,11 +39,11 @@ class NodePods final : api::Feed {
     std::set<api::Key> objects;
   };
 
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
 
   store::Store& store_;
-  bool is_subscribed_ = false;
   std::optional<References> cached_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::apiserver

@@ -196,17 +196,13 @@ bool covers(const Rules& held, const Rules& wanted, std::string& missing) {
   return missing.empty();
 }
 
-Rbac::~Rbac() {
-  if (started_) store_.unsubscribe(*this);
-}
-
 void Rbac::start() {
   ASSERT(!started_);
   for (const api::Kind* kind :
        {&api::kClusterRole, &api::kRole, &api::kClusterRoleBinding, &api::kRoleBinding}) {
     store_.list(*kind, {}, *this);
   }
-  store_.subscribe(*this);
+  subscription_ += store_.subscribe({this, &Rbac::on_change});
   started_ = true;
 }
 

@@ -45,10 +45,9 @@ Rules rules_of(json::Node role);
 // Whether `held` allow all that `wanted` would; what is missing is appended to `missing`.
 bool covers(const Rules& held, const Rules& wanted, std::string& missing);
 
-class Rbac final : api::Feed, api::Visitor {
+class Rbac final : api::Visitor {
  public:
   explicit Rbac(store::Store& store) : store_(store) {}
-  ~Rbac();
   Rbac(const Rbac&) = delete;
   Rbac& operator=(const Rbac&) = delete;
 
@@ -73,7 +72,7 @@ class Rbac final : api::Feed, api::Visitor {
   };
   using Bindings = std::map<std::string, Binding, std::less<>>;
 
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   bool visit(const api::ObjectRef& object) override;
   void on_unreadable(std::string_view key) override;
   void take(const api::ObjectRef& object);
@@ -87,6 +86,7 @@ class Rbac final : api::Feed, api::Visitor {
   std::map<std::pair<std::string, std::string>, Rules, std::less<>> roles_;
   std::map<std::string, Bindings, std::less<>> bindings_;  // by namespace; "" for all
   std::map<std::string, std::string> unusable_;            // why, by storage key
+  Handle subscription_;
 };
 
 }  // namespace coracle::apiserver

@@ -117,9 +117,7 @@ Aggregation::Remote::Remote(Aggregation& owner, api::ObjectRef service)
   shown.current = false;
 }
 
-Aggregation::Remote::~Remote() {
-  if (note_ && note_->waiting) owner_.store_.forget(*note_);
-}
+Aggregation::Remote::~Remote() = default;
 
 bool Aggregation::Remote::keeps(const api::ObjectRef& service) {
   json::Tree before;
@@ -251,14 +249,12 @@ void Aggregation::Remote::note(const Finding& finding) {
 
 Aggregation::Aggregation(store::Store& store) : store_(store) {}
 
-Aggregation::~Aggregation() {
-  if (parts_ != nullptr) store_.unsubscribe(*this);
-}
+Aggregation::~Aggregation() = default;
 
 void Aggregation::start(Parts& parts) {
   parts_ = &parts;
   api::for_each(store_, api::kAPIService, {}, [this](const api::ObjectRef& each) { take(each); });
-  store_.subscribe(*this);
+  subscription_ += store_.subscribe({this, &Aggregation::on_change});
 }
 
 void Aggregation::on_change(const api::Change& change) {

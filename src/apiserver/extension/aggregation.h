@@ -13,7 +13,7 @@
 
 namespace coracle::apiserver {
 
-class Aggregation final : api::Feed, port::Alarm {
+class Aggregation final : port::Alarm {
  public:
   explicit Aggregation(store::Store& store);
   ~Aggregation();
@@ -28,7 +28,7 @@ class Aggregation final : api::Feed, port::Alarm {
  private:
   class Remote;
   Remote* find(std::string_view path) const;
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_alarm(port::Timer& timer) override;
   void take(const api::ObjectRef& service);
   void drop(std::string_view name);
@@ -39,6 +39,7 @@ class Aggregation final : api::Feed, port::Alarm {
   Parts* parts_ = nullptr;
   std::unique_ptr<port::Timer> timer_;  // only while there are any
   std::vector<std::unique_ptr<Remote>> remotes_;
+  Handle subscription_;
 };
 
 // The APIService of a group version that this server answers for, as upstream registers it.

@@ -37,7 +37,6 @@ class Conversion final : Listener, port::TurnEnd {
         to_(to),
         taker_(taker),
         wanted_(api::group_version(to)) {}
-  ~Conversion() { clock_.cancel_turn_end(*this); }
   Conversion(const Conversion&) = delete;
   Conversion& operator=(const Conversion&) = delete;
 

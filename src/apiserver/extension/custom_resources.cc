@@ -151,7 +151,6 @@ void note_stored_version(json::Node spec, json::Node status) {
 }  // namespace
 
 CustomResources::~CustomResources() {
-  if (started_) store_.unsubscribe(*this);
   // Other servers of this process (tests) have definitions of their own.
   for (api::CustomKind* kind : served_)
     kind->served = false;
@@ -162,7 +161,7 @@ void CustomResources::start() {
     json::Tree tree;
     take(object->parse(tree), *object);
   });
-  store_.subscribe(*this);
+  subscription_ += store_.subscribe({this, &CustomResources::on_change});
   started_ = true;
 }
 

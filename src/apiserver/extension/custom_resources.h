@@ -19,7 +19,7 @@ namespace coracle::apiserver {
 inline constexpr std::string_view kDefinitionFinalizer =
     "customresourcecleanup.apiextensions.k8s.io";
 
-class CustomResources final : api::Feed {
+class CustomResources final {
  public:
   CustomResources(store::Store& store, Pages& pages, port::Clock& clock)
       : store_(store),
@@ -33,7 +33,7 @@ class CustomResources final : api::Feed {
   const AcceptedNames& names() const { return names_; }
 
  private:
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void take(json::Node definition, const api::Object& object);
   void retire(std::string_view group, std::string_view plural);
 
@@ -43,6 +43,7 @@ class CustomResources final : api::Feed {
   bool started_ = false;
   AcceptedNames names_;
   std::vector<api::CustomKind*> served_;  // at some time
+  Handle subscription_;
 };
 
 // Names that are taken make a definition that is not established; others are in use at once.

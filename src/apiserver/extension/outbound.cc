@@ -110,7 +110,6 @@ Result<> Outbound::Question::begin() {
 }
 
 Outbound::Question::~Question() {
-  outbound_.clock_.cancel_turn_end(*this);
   stop_waiting();
   if (!begun_) return;
   if (over_ && failure_.empty()) {

@@ -46,7 +46,6 @@ class Outbound final : port::TurnEnd {
         random_(random),
         budget_(budget),
         own_authority_pem_(own_authority_pem) {}
-  ~Outbound() { clock_.cancel_turn_end(*this); }
   Outbound(const Outbound&) = delete;
   Outbound& operator=(const Outbound&) = delete;
 

@@ -26,10 +26,6 @@ ShownRows::ShownRows(Parts& parts,
       response_(response),
       converts_(as.is_custom && !api::custom(as)->converter.empty()) {}
 
-ShownRows::~ShownRows() {
-  parts_.clock.cancel_turn_end(*this);
-}
-
 void ShownRows::on_turn_end() {
   const budget::RequestScope scope(parts_.budget.memory, "a slice of a list");
   slice_bytes_ = 0;

@@ -27,8 +27,6 @@ class ShownRows final : public Conversion::Taker, port::TurnEnd {
   uint64_t version() const { return rows_->version(); }
   void charge_also(size_t bytes) { reader_bytes_ = bytes; }  // from the next slice on
 
-  ~ShownRows();
-
  private:
   // After a slice of stored bytes, next() says kWait until the next turn of the loop, however
   // little of them the reader has sent.

@@ -40,22 +40,14 @@ api::ObjectRef service_named(const api::State& state, std::string_view owner) {
 // What fails is found again by the next look.
 class DuplicateRepair::Write final : public Exchange {
  public:
-  explicit Write(Parts& parts) : Exchange(parts.pipeline), store_(parts.store) {}
-  ~Write() override {
-    if (waiting) store_.forget(*this);
-  }
+  explicit Write(Parts& parts) : Exchange(parts.pipeline) {}
   void reply(Reply) override {}
   void fail(const Error&, std::string_view) override {}
   void close() override {}
-
- private:
-  store::Store& store_;
 };
 
 DuplicateRepair::DuplicateRepair(Parts& parts) : parts_(parts), timer_(parts.clock.timer(*this)) {}
-DuplicateRepair::~DuplicateRepair() {
-  parts_.store.forget(*this);
-}
+DuplicateRepair::~DuplicateRepair() = default;
 
 void DuplicateRepair::start() {
   timer_->arm(parts_.clock.now() + kFirstLook);
@@ -63,7 +55,8 @@ void DuplicateRepair::start() {
 
 void DuplicateRepair::on_alarm(port::Timer&) {
   if (!parts_.store.may_serve_cached()) return start();
-  if (parts_.store.confirm(*this)) on_confirmed({});
+  confirmation_ = parts_.store.confirm({this, &DuplicateRepair::on_confirmed});
+  if (!confirmation_.is_pending()) on_confirmed({});
 }
 
 void DuplicateRepair::on_confirmed(Result<> outcome) {

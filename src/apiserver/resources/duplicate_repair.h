@@ -12,7 +12,7 @@
 
 namespace coracle::apiserver {
 
-class DuplicateRepair final : port::Alarm, store::ReadWaiter {
+class DuplicateRepair final : port::Alarm {
  public:
   explicit DuplicateRepair(Parts& parts);
   ~DuplicateRepair();
@@ -31,7 +31,7 @@ class DuplicateRepair final : port::Alarm, store::ReadWaiter {
   };
 
   void on_alarm(port::Timer& timer) override;
-  void on_confirmed(Result<> outcome) override;
+  void on_confirmed(Result<> outcome);
   std::vector<Finding> find() const;
   void find_ranges(std::vector<Finding>& findings) const;
   Result<std::string> patch_for(const Finding& finding);
@@ -42,6 +42,7 @@ class DuplicateRepair final : port::Alarm, store::ReadWaiter {
   Parts& parts_;
   std::unique_ptr<port::Timer> timer_;
   std::vector<std::unique_ptr<Write>> writes_;
+  Handle confirmation_;
 };
 
 }  // namespace coracle::apiserver

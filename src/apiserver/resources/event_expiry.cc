@@ -49,10 +49,6 @@ struct Old final : api::Visitor {
 }  // namespace
 
 EventExpiry::EventExpiry(Parts& parts) : parts_(parts), timer_(parts.clock.timer(*this)) {}
-EventExpiry::~EventExpiry() {
-  parts_.store.forget(*this);
-}
-
 void EventExpiry::start() {
   started_at_ = parts_.clock.now();
   timer_->arm(started_at_ + kLookEvery);
@@ -69,18 +65,17 @@ void EventExpiry::on_alarm(port::Timer&) {
   if (!scanned_to_.empty() && expired_.size() < kDeletesMax)
     return timer_->arm(parts_.clock.now() + milliseconds(1));
   for (const api::ObjectRef& event : std::exchange(expired_, {})) {
-    parts_.store.propose({store::Operation::kDelete,
-                          &api::kEvent,
-                          std::string(event->ns()),
-                          std::string(event->name()),
-                          {},
-                          event->version()},
-                         *this);
+    // An Event that was counted up meanwhile stays; what the store refused is tried at the next
+    // look.
+    static_cast<void>(parts_.store.propose({store::Operation::kDelete,
+                                            &api::kEvent,
+                                            std::string(event->ns()),
+                                            std::string(event->name()),
+                                            {},
+                                            event->version()},
+                                           {}));
   }
   timer_->arm(parts_.clock.now() + (scanned_to_.empty() ? kLookEvery : kRest));
 }
-
-// An Event that was counted up meanwhile stays; what the store refused is tried at the next look.
-void EventExpiry::on_outcome(Result<api::Change>) {}
 
 }  // namespace coracle::apiserver

@@ -14,17 +14,15 @@
 
 namespace coracle::apiserver {
 
-class EventExpiry final : port::Alarm, store::Waiter {
+class EventExpiry final : port::Alarm {
  public:
   explicit EventExpiry(Parts& parts);
-  ~EventExpiry();
   EventExpiry(const EventExpiry&) = delete;
   EventExpiry& operator=(const EventExpiry&) = delete;
   void start();
 
  private:
   void on_alarm(port::Timer& timer) override;
-  void on_outcome(Result<api::Change> outcome) override;
 
   Parts& parts_;
   std::unique_ptr<port::Timer> timer_;

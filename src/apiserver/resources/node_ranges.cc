@@ -7,7 +7,7 @@ namespace coracle::apiserver {
 
 std::string NodeRanges::find_conflict(std::string_view node, const std::vector<Cidr>& wanted) {
   if (!std::exchange(is_loaded_, true)) {
-    store_.subscribe(*this);
+    subscription_ += store_.subscribe({this, &NodeRanges::on_change});
     api::for_each(store_, api::kNode, {}, [this](const api::ObjectRef& each) {
       on_change({api::ChangeType::kAdded, each->version(), {}, each});
     });

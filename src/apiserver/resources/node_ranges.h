@@ -11,10 +11,9 @@
 
 namespace coracle::apiserver {
 
-class NodeRanges final : api::Feed {
+class NodeRanges final {
  public:
   explicit NodeRanges(store::Store& store) : store_(store) {}
-  ~NodeRanges() { store_.unsubscribe(*this); }
   NodeRanges(const NodeRanges&) = delete;
   NodeRanges& operator=(const NodeRanges&) = delete;
 
@@ -23,11 +22,12 @@ class NodeRanges final : api::Feed {
   std::string find_conflict(std::string_view node, const std::vector<Cidr>& wanted);
 
  private:
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
 
   store::Store& store_;
   bool is_loaded_ = false;
   std::map<std::string, std::vector<Cidr>> ranges_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::apiserver

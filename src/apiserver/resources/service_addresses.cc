@@ -49,11 +49,7 @@ ServiceAddresses::ServiceAddresses(store::Store& store,
       ranges_(ranges),
       pods_(pods),
       node_ports_(random) {
-  store_.subscribe(*this);
-}
-
-ServiceAddresses::~ServiceAddresses() {
-  store_.unsubscribe(*this);
+  subscription_ += store_.subscribe({this, &ServiceAddresses::on_change});
 }
 
 void ServiceAddresses::load() {

@@ -19,13 +19,12 @@
 
 namespace coracle::apiserver {
 
-class ServiceAddresses final : public api::Feed {
+class ServiceAddresses final {
  public:
   ServiceAddresses(store::Store& store,
                    port::Random& random,
                    const Networks& ranges,
                    const Networks& pods);
-  ~ServiceAddresses();
   ServiceAddresses(const ServiceAddresses&) = delete;
   ServiceAddresses& operator=(const ServiceAddresses&) = delete;
 
@@ -53,7 +52,7 @@ class ServiceAddresses final : public api::Feed {
     Ip address;
     std::string object;  // of its Range
   };
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   std::vector<Range> open_ranges(bool six) const;
   bool is_free(const Ip& address, const std::string& owner) const;
   Result<std::vector<Choice>> fill_addresses(json::Node service, json::Node old);
@@ -73,6 +72,7 @@ class ServiceAddresses final : public api::Feed {
   Allocations<Ip> addresses_;
   std::map<std::string, std::vector<Cidr>> added_;  // the ServiceCIDRs that give out addresses
   std::map<Ip, std::string> reserved_;  // by IPAddress objects; for this Service, or for none
+  Handle subscription_;
 };
 
 }  // namespace coracle::apiserver

@@ -31,16 +31,13 @@ void write_usage(json::Writer& out, const api::Usage& usage) {
   out.end_object();
 }
 
-class UsageAnswer final : public Stream, api::UsageSink {
+class UsageAnswer final : public Stream {
  public:
   UsageAnswer(Parts& parts, Exchange& exchange, api::LabelSelector selector)
       : parts_(parts),
         exchange_(exchange),
         selector_(std::move(selector)),
         of_pods_(exchange.request.resource == "pods") {}
-  ~UsageAnswer() override {
-    if (parts_.usages != nullptr) parts_.usages->forget(*this);
-  }
 
   void ask();
   void on_drained() override {}
@@ -53,7 +50,7 @@ class UsageAnswer final : public Stream, api::UsageSink {
 
   bool wanted(const api::ObjectRef& object) const;
   void choose();
-  void on_usage(uint64_t token, Result<api::NodeUsage> usage) override;
+  void on_usage(Result<api::NodeUsage> usage);
   void take_node(const api::NodeUsage& usage);
   void take_pods(const api::NodeUsage& usage);
   std::string item(const api::Object& object, const api::NodeUsage& of, const api::PodUsage* pod);
@@ -66,6 +63,7 @@ class UsageAnswer final : public Stream, api::UsageSink {
   std::set<std::string, std::less<>> nodes_;        // to be asked
   std::map<std::string, Item, std::less<>> items_;  // by storage key
   size_t waiting_ = 0;
+  Handle calls_;
 };
 
 bool UsageAnswer::wanted(const api::ObjectRef& object) const {
@@ -110,10 +108,10 @@ void UsageAnswer::ask() {
   waiting_ = nodes_.size();
   if (waiting_ == 0) return finish();
   for (const std::string& node : nodes_)
-    parts_.usages->ask_usage(node, *this, 0);
+    calls_ += parts_.usages->ask_usage(node, {this, &UsageAnswer::on_usage});
 }
 
-void UsageAnswer::on_usage(uint64_t, Result<api::NodeUsage> usage) {
+void UsageAnswer::on_usage(Result<api::NodeUsage> usage) {
   if (usage) of_pods_ ? take_pods(*usage) : take_node(*usage);
   if (--waiting_ == 0) finish();
 }

@@ -73,11 +73,7 @@ Sweep::Sweep(Parts& parts, Exchange& exchange, Selection selection)
       exchange_(exchange),
       selection_(std::move(selection)) {}
 
-Sweep::~Sweep() {
-  for (const std::unique_ptr<One>& one : in_flight_) {
-    if (one->waiting) parts_.store.forget(*one);
-  }
-}
+Sweep::~Sweep() = default;
 
 void Sweep::go() {
   settle(begin());

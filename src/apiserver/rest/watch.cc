@@ -49,14 +49,9 @@ Watches::Watches(port::Clock& clock,
       views_(clock, store, budget),
       agents_(clock, budget),
       delivered_(store.version()) {
-  store_.subscribe(*this);
-  store_.membership().listen(*this);
+  subscription_ += store_.subscribe({this, &Watches::on_change});
+  subscription_ += store_.membership().subscribe_to_standing({this, &Watches::on_standing});
   on_standing();
-}
-
-Watches::~Watches() {
-  store_.membership().unlisten(*this);
-  store_.unsubscribe(*this);
 }
 
 // A lone server whose disk has failed still shows all that was ever acknowledged.

@@ -29,10 +29,9 @@ class Watcher;
 // Watches are indexed by their resource, and by the name or else the node that they select.
 std::string watch_topic(const api::Kind& kind, std::string_view name, std::string_view node);
 
-class Watches final : public api::Feed, port::Alarm, ShownChanges::Reader, store::StandingListener {
+class Watches final : port::Alarm, ShownChanges::Reader {
  public:
   Watches(port::Clock& clock, port::Random& random, store::Store& store, budget::Budget& budget);
-  ~Watches();
   Watches(const Watches&) = delete;
   Watches& operator=(const Watches&) = delete;
 
@@ -44,10 +43,10 @@ class Watches final : public api::Feed, port::Alarm, ShownChanges::Reader, store
  private:
   friend class Watcher;
   using Watchers = std::multimap<std::string, Watcher*>;  // by topic
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_alarm(port::Timer& timer) override;
   void on_shown(const api::Kind& as, const Error* why) override;
-  void on_standing() override;
+  void on_standing();
   void expire_all();
   void offer(const std::string& topic, SharedChange& shared);
 
@@ -62,6 +61,7 @@ class Watches final : public api::Feed, port::Alarm, ShownChanges::Reader, store
   ConnectedAgents agents_;
   ShownChanges shown_{*this};
   uint64_t delivered_ = 0;  // every change up to this version was handed to the live watchers
+  Handle subscription_;
 };
 
 }  // namespace coracle::apiserver

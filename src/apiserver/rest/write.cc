@@ -119,10 +119,10 @@ Result<Next> propose(Parts& parts, Exchange& exchange) {
   proposal.deadline = consistency.deadline;
   proposal.background = put && request.kind == &api::kEvent &&
                         (request.http.path.empty() || !request.user.node().empty());
-  exchange.waiting = true;
+
   forget_trees(request);
   if (Charges* charges = exchange.charges()) charges->hold_proposal(proposal.text.size());
-  parts.store.propose(std::move(proposal), exchange);
+  exchange.propose(parts.store, std::move(proposal));
   return Next::kDone;
 }
 

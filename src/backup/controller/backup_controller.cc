@@ -15,14 +15,10 @@ BackupController::BackupController(const ServerContext& context,
       node_name_(std::move(node_name)),
       review_(context.host.clock().timer(*this)),
       secret_(context.store, client, context.host.clock(), context.config.s3_options_secret) {
-  context_.store.subscribe(*this);
-  context_.store.membership().listen(*this);
+  subscription_ += context_.store.subscribe({this, &BackupController::on_change});
+  subscription_ +=
+      context_.store.membership().subscribe_to_standing({this, &BackupController::on_standing});
   review_after({});
-}
-
-BackupController::~BackupController() {
-  context_.store.membership().unlisten(*this);
-  context_.store.unsubscribe(*this);
 }
 
 void BackupController::stop() {

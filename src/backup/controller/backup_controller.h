@@ -17,17 +17,12 @@ inline constexpr std::string_view kTargetCommand =
 inline constexpr std::string_view kNowCommand = "backup-now";  // [SERIES...]; see requests.h
 inline constexpr std::string_view kDeleteCommand = "backup-delete";  // [force] ID
 
-class BackupController final : api::Feed,
-                               store::StandingListener,
-                               port::Alarm,
-                               BackupWriter::Listener,
-                               RequestReplies {
+class BackupController final : port::Alarm, BackupWriter::Listener, RequestReplies {
  public:
   BackupController(const ServerContext& context,
                    const Nodes& nodes,
                    api::Client& client,
                    std::string node_name);
-  ~BackupController();
   BackupController(const BackupController&) = delete;
   BackupController& operator=(const BackupController&) = delete;
 
@@ -38,8 +33,8 @@ class BackupController final : api::Feed,
   bool take_command(uint64_t token, const std::vector<std::string>& words, RequestReplies& replies);
 
  private:
-  void on_change(const api::Change& change) override;
-  void on_standing() override { review_after({}); }
+  void on_change(const api::Change& change);
+  void on_standing() { review_after({}); }
   void on_alarm(port::Timer& timer) override;
   void on_writer_status() override;
   void reply(uint64_t token, const Result<std::string>& text) override {
@@ -70,6 +65,7 @@ class BackupController final : api::Feed,
   RequestReplies* replies_ = nullptr;
   Requests requests_{*this};
   std::unique_ptr<BackupWriter> writer_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::backup

@@ -19,24 +19,26 @@ bool is_node_lost(const api::State& state, std::string_view name) {
 
 }  // namespace
 
-NodeLink::~NodeLink() {
-  if (own_ != nullptr) own_->forget(*this);
-}
-
 void NodeLink::send(const std::string& node,
                     bool is_own,
                     std::string_view volume,
                     std::string request) {
-  if (own_ != nullptr) own_->forget(*this);
+  own_request_.cancel();
   if (node != node_ || !is_idle_) client_.reset();
   node_ = node;
   is_idle_ = false;
   reply_.reset();
   body_.clear();
   last_heard_ = clock_.now();
-  Result<> sent = is_own && own_ != nullptr ? own_->submit(request, *this)
+  Result<> sent = is_own && own_ != nullptr ? send_in_process(request)
                                             : send_over_network(volume, std::move(request));
   if (!sent) reply_ = std::move(sent).error();
+}
+
+Result<> NodeLink::send_in_process(std::string_view request) {
+  own_request_ = TRY(
+      own_->submit(request, [this](Result<std::string>&& reply) { reply_ = std::move(reply); }));
+  return {};
 }
 
 Result<> NodeLink::send_over_network(std::string_view volume, std::string request) {

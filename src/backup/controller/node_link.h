@@ -12,7 +12,7 @@ namespace coracle::backup {
 // The reason of an error after which the same request may be sent again.
 inline constexpr std::string_view kLinkFailed = "LinkFailed";
 
-class NodeLink final : StepReply, http::ClientEvents {
+class NodeLink final : http::ClientEvents {
  public:
   // `own` is the handler of this server's node, and is null without one.
   NodeLink(const api::State& state, port::Clock& clock, streams::Agents& agents, NodeHandler* own)
@@ -20,7 +20,7 @@ class NodeLink final : StepReply, http::ClientEvents {
         clock_(clock),
         agents_(agents),
         own_(own) {}
-  ~NodeLink();
+
   NodeLink(const NodeLink&) = delete;
   NodeLink& operator=(const NodeLink&) = delete;
 
@@ -29,7 +29,7 @@ class NodeLink final : StepReply, http::ClientEvents {
 
  private:
   Result<> send_over_network(std::string_view volume, std::string request);
-  void on_reply(Result<std::string>&& reply) override { reply_ = std::move(reply); }
+  Result<> send_in_process(std::string_view request);
   void on_head(int status, const std::vector<http::Header>&) override { status_ = status; }
   void on_body(std::string_view bytes) override;
   void on_end() override;
@@ -46,6 +46,7 @@ class NodeLink final : StepReply, http::ClientEvents {
   std::string body_;
   std::optional<Result<std::string>> reply_;
   bool is_idle_ = true;
+  Handle own_request_;
 };
 
 }  // namespace coracle::backup

@@ -41,10 +41,10 @@ void OptionsSecret::on_alarm(port::Timer&) {
     });
   }
   for (api::Call& call : calls)
-    client_.submit(std::move(call), *this, 0);
+    calls_ += client_.submit(std::move(call), {this, &OptionsSecret::on_answer});
 }
 
-void OptionsSecret::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void OptionsSecret::on_answer(Result<api::ObjectRef> answer) {
   if (answer || answer.error().code == Code::kAlreadyExists ||
       answer.error().code == Code::kNotFound)
     return backoff_.reset();

@@ -9,11 +9,10 @@
 
 namespace coracle::backup {
 
-class OptionsSecret final : api::Caller, port::Alarm {
+class OptionsSecret final : port::Alarm {
  public:
   // `own` is this server's Secret in JSON, or empty.
   OptionsSecret(const api::State& state, api::Client& client, port::Clock& clock, std::string own);
-  ~OptionsSecret() { client_.forget(*this); }
   OptionsSecret(const OptionsSecret&) = delete;
   OptionsSecret& operator=(const OptionsSecret&) = delete;
 
@@ -21,7 +20,7 @@ class OptionsSecret final : api::Caller, port::Alarm {
 
  private:
   void on_alarm(port::Timer& timer) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(Result<api::ObjectRef> answer);
 
   const api::State& state_;
   api::Client& client_;
@@ -32,6 +31,7 @@ class OptionsSecret final : api::Caller, port::Alarm {
   bool removes_others_ = false;
   bool was_leader_ = false;
   Backoff backoff_{seconds(1), minutes(10)};
+  Handle calls_;
 };
 
 }  // namespace coracle::backup

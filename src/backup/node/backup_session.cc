@@ -20,7 +20,9 @@ BackupSession::BackupSession(const SessionContext& context, uint64_t id)
       capture_(context, *this),
       timer_(context.host.node.ports.clock.timer(*this)) {}
 
-Result<> BackupSession::submit(uint64_t sequence, nodeapi::FieldReader& fields, StepReply& reply) {
+Result<Handle> BackupSession::submit(uint64_t sequence,
+                                     nodeapi::FieldReader& fields,
+                                     StepReply reply) {
   if (sequence + 1 != steps_) {
     const uint64_t step = fields.number();
     const bool is_valid = sequence == steps_ && !capture_.is_busy() &&
@@ -31,14 +33,14 @@ Result<> BackupSession::submit(uint64_t sequence, nodeapi::FieldReader& fields, 
     step_ = static_cast<Step>(step);
     if (Result<> begun = is_valid ? begin(step_, fields) : invalid_step(); !begun) {
       cancel();
-      return begun;
+      return begun.error();
     }
   }
-  if (reply_ != nullptr)
-    std::exchange(reply_, nullptr)->on_reply(fail(Code::kUnavailable, "the request was repeated"));
-  reply_ = &reply;
+  reply_.complete(fail(Code::kUnavailable, "the request was repeated"));
+  reply_ = std::move(reply);
+  has_request_ = true;
   timer_->arm(context_.host.now() + (result_ ? Duration() : kReplyWithin));
-  return {};
+  return reply_.handle();
 }
 
 Result<> BackupSession::open(nodeapi::FieldReader& arguments) {
@@ -81,29 +83,23 @@ Result<> BackupSession::begin(Step step, nodeapi::FieldReader& arguments) {
 void BackupSession::on_step_done(Result<std::string> result) {
   if (result) result->insert(0, 1, '\1');
   result_ = std::move(result);
-  if (reply_ != nullptr) timer_->arm(context_.host.now());
+  if (reply_.is_pending()) timer_->arm(context_.host.now());
 }
 
 void BackupSession::on_alarm(port::Timer&) {
-  if (reply_ == nullptr) return cancel();
+  if (!std::exchange(has_request_, false)) return cancel();
   timer_->arm(context_.host.now() + kServerSilenceMax);
-  StepReply& reply = *std::exchange(reply_, nullptr);
-  if (!result_) return reply.on_reply(std::string(1, '\0'));
+  StepReply reply = std::move(reply_);
+  if (!reply.is_pending()) return;
+  if (!result_) return reply.complete(std::string(1, '\0'));
   if (!*result_ || step_ == Step::kCommit) cancel();
-  reply.on_reply(std::move(*result_));
-}
-
-void BackupSession::forget(StepReply& reply) {
-  if (reply_ != &reply) return;
-  reply_ = nullptr;
-  timer_->arm(context_.host.now() + kServerSilenceMax);
+  reply.complete(std::move(*result_));
 }
 
 void BackupSession::cancel() {
   timer_->disarm();
   capture_.cancel();
-  if (reply_ != nullptr)
-    std::exchange(reply_, nullptr)->on_reply(fail(Code::kUnavailable, "another backup has begun"));
+  reply_.complete(fail(Code::kUnavailable, "another backup has begun"));
 }
 
 }  // namespace coracle::backup

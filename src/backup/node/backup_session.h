@@ -9,14 +9,8 @@
 
 namespace coracle::backup {
 
-class StepReply {
- public:
-  // A caller that repeats no answered request may take the text.
-  virtual void on_reply(Result<std::string>&& reply) = 0;
-
- protected:
-  ~StepReply() = default;
-};
+// A caller that repeats no answered request may take the text.
+using StepReply = Callback<Result<std::string>&&>;
 
 class BackupSession final : CaptureSession::Listener, port::Alarm {
  public:
@@ -26,8 +20,7 @@ class BackupSession final : CaptureSession::Listener, port::Alarm {
   const CaptureSession& capture() const { return capture_; }
 
   // `fields` is at the Step. After an error there is no reply.
-  Result<> submit(uint64_t sequence, nodeapi::FieldReader& fields, StepReply& reply);
-  void forget(StepReply& reply);
+  Result<Handle> submit(uint64_t sequence, nodeapi::FieldReader& fields, StepReply reply);
   void cancel();
 
  private:
@@ -43,7 +36,8 @@ class BackupSession final : CaptureSession::Listener, port::Alarm {
   uint64_t steps_ = 0;  // that have begun
   Step step_ = Step::kOpen;
   std::optional<Result<std::string>> result_;  // of the last of them
-  StepReply* reply_ = nullptr;
+  StepReply reply_;
+  bool has_request_ = false;  // It may have been cancelled, as when its connection is lost.
 };
 
 }  // namespace coracle::backup

@@ -30,16 +30,12 @@ NodeHandler::NodeHandler(const nodeapi::VolumeHost& host,
     : host_(host),
       context_{host_, pods, freezer, *this},
       timer_(host.node.ports.clock.timer(*this)) {
-  host_.node.client.subscribe(*this);
+  subscription_ += host_.node.client.subscribe({this, &NodeHandler::on_change});
   std::vector<ClaimUser> users = PodPause::take_interrupted(host_.node, freezer);
   if (users.empty()) return;
   PodPause::Listener& listener = *this;
   interrupted_ = std::make_unique<PodPause>(host_.node, pods, std::move(users), listener);
   timer_->arm(host_.now() + kAdoptionTime);
-}
-
-NodeHandler::~NodeHandler() {
-  host_.node.client.unsubscribe(*this);
 }
 
 bool NodeHandler::takes(std::string_view path) const {
@@ -74,9 +70,14 @@ Result<> NodeHandler::route(const http::Request& request, http::Response& respon
     return {};
   }
   if (action == kArchiveRequest) return begin_export(volume, request.query, response);
-  Result<> submitted = submit(request.body, replies_.emplace_back(*this, response));
-  if (!submitted) replies_.pop_back();
-  return submitted;
+  HttpReply& reply = replies_.emplace_back(*this, response);
+  Result<Handle> step = submit(request.body, {&reply, &HttpReply::on_reply});
+  if (!step) {
+    replies_.pop_back();
+    return step.error();
+  }
+  reply.step = std::move(*step);
+  return {};
 }
 
 // The answer is the mount depth, a space, and the number of names in the resolved path.
@@ -110,7 +111,7 @@ void NodeHandler::HttpReply::on_reply(Result<std::string>&& reply) {
 }
 
 // One server at a time writes backups, and one after another. So a new session replaces the others.
-Result<> NodeHandler::submit(std::string_view request, StepReply& reply) {
+Result<Handle> NodeHandler::submit(std::string_view request, StepReply reply) {
   nodeapi::FieldReader fields(request);
   const uint64_t id = fields.number();
   const uint64_t sequence = fields.number();
@@ -122,12 +123,7 @@ Result<> NodeHandler::submit(std::string_view request, StepReply& reply) {
   }
   if (session == backups_.end() || session->capture().is_cancelled())
     return fail(Code::kUnavailable, "the node has restarted or begun another backup");
-  return session->submit(sequence, fields, reply);
-}
-
-void NodeHandler::forget(StepReply& reply) {
-  for (BackupSession& session : backups_)
-    session.forget(reply);
+  return session->submit(sequence, fields, std::move(reply));
 }
 
 Result<> NodeHandler::begin_export(const std::string& volume,
@@ -155,9 +151,7 @@ void NodeHandler::on_gone(http::Response& response) {
     session.on_gone(response);
   const auto reply = std::ranges::find_if(
       replies_, [&](const HttpReply& each) { return &each.response == &response; });
-  if (reply == replies_.end()) return;
-  forget(*reply);
-  replies_.erase(reply);
+  if (reply != replies_.end()) replies_.erase(reply);
 }
 
 void NodeHandler::on_session_ended() {

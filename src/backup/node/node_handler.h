@@ -20,17 +20,14 @@ namespace coracle::backup {
 class NodeHandler final : public nodeapi::ClaimContentHandler,
                           SessionOwner,
                           PodPause::Listener,
-                          api::Feed,
                           port::Alarm {
  public:
   NodeHandler(const nodeapi::VolumeHost& host, const node::PodTable& pods, port::Freezer& freezer);
-  ~NodeHandler() override;
   NodeHandler(const NodeHandler&) = delete;
   NodeHandler& operator=(const NodeHandler&) = delete;
 
-  // A request of the server in this process. The reply comes later, unless it is forgotten first.
-  Result<> submit(std::string_view request, StepReply& reply);
-  void forget(StepReply& reply);
+  // A request of the server in this process. The reply comes later.
+  Result<Handle> submit(std::string_view request, StepReply reply);
 
   bool takes(std::string_view path) const override;
   void on_request(http::Request&& request, http::Response& response) override;
@@ -38,13 +35,14 @@ class NodeHandler final : public nodeapi::ClaimContentHandler,
   void on_gone(http::Response& response) override;
 
  private:
-  class HttpReply final : public StepReply {
+  class HttpReply final {
    public:
     HttpReply(NodeHandler& owner, http::Response& to) : response(to), owner_(owner) {}
-    void on_reply(Result<std::string>&& reply) override;  // It destroys this.
+    void on_reply(Result<std::string>&& reply);  // It destroys this.
 
     http::Response& response;
     port::JobHandle job;
+    Handle step;
 
    private:
     NodeHandler& owner_;
@@ -57,7 +55,7 @@ class NodeHandler final : public nodeapi::ClaimContentHandler,
   void on_export_failed(const std::string& volume, const Error& error) override;
   bool is_pod_paused(const std::string& uid) const override;
   void on_hooks_done(const Result<>&) override;
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_alarm(port::Timer& timer) override;
 
   const nodeapi::VolumeHost host_;
@@ -70,6 +68,7 @@ class NodeHandler final : public nodeapi::ClaimContentHandler,
   std::list<BackupSession> backups_;
   std::list<ExportSession> exports_;
   std::pair<std::string, std::string> export_error_;  // the volume and the message
+  Handle subscription_;
 };
 
 }  // namespace coracle::backup

@@ -25,7 +25,7 @@ constexpr size_t kCandidatesMax = 32;
 
 RestoreGuard::RestoreGuard(Context context,
                            const UnconfirmedRestore& restore,
-                           Completion<Error> on_stop)
+                           Callback<Error> on_stop)
     : context_(std::move(context)),
       on_stop_(std::move(on_stop)),
       has_seen_quorum_(!restore.former_quorum.empty()),
@@ -38,11 +38,9 @@ RestoreGuard::RestoreGuard(Context context,
     candidates_.push_back({server});
   // A member of this cluster may answer at an address that its record does not show yet.
   probe_.ignore_versions_from(store::first_version_of(context_.membership.cluster()));
-  context_.membership.listen(*this);
-}
-
-RestoreGuard::~RestoreGuard() {
-  context_.membership.unlisten(*this);
+  subscription_ += context_.membership.subscribe_to_standing({this, &RestoreGuard::on_standing});
+  subscription_ +=
+      context_.membership.subscribe_to_heartbeats({this, &RestoreGuard::on_node_alive});
 }
 
 bool RestoreGuard::is_member(const std::string& host) const {

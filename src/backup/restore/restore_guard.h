@@ -18,7 +18,7 @@
 
 namespace coracle::cluster {
 
-class RestoreGuard final : store::StandingListener, port::Alarm {
+class RestoreGuard final : port::Alarm {
  public:
   struct Context {
     Host host;
@@ -29,8 +29,7 @@ class RestoreGuard final : store::StandingListener, port::Alarm {
     std::vector<Ip> own_addresses;
     uint16_t api_port;  // assumed for hosts that the backup does not list
   };
-  RestoreGuard(Context context, const UnconfirmedRestore& restore, Completion<Error> on_stop);
-  ~RestoreGuard();
+  RestoreGuard(Context context, const UnconfirmedRestore& restore, Callback<Error> on_stop);
   RestoreGuard(const RestoreGuard&) = delete;
   RestoreGuard& operator=(const RestoreGuard&) = delete;
 
@@ -46,8 +45,8 @@ class RestoreGuard final : store::StandingListener, port::Alarm {
   };
 
   bool is_member(const std::string& host) const;
-  void on_standing() override;
-  void on_node_alive(std::string_view node) override;
+  void on_standing();
+  void on_node_alive(std::string_view node);
   void note_in_use();
   void on_alarm(port::Timer& timer) override;
   void on_probed(const std::string& with_quorum);
@@ -55,7 +54,7 @@ class RestoreGuard final : store::StandingListener, port::Alarm {
   void on_former_quorum(const std::string& server);
 
   Context context_;
-  Completion<Error> on_stop_;
+  Callback<Error> on_stop_;
   std::vector<Candidate> candidates_;
   bool has_seen_quorum_;
   bool is_in_use_;
@@ -66,6 +65,7 @@ class RestoreGuard final : store::StandingListener, port::Alarm {
   QuorumProbe probe_;
   std::unique_ptr<port::Timer> timer_;
   port::JobHandle writes_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

@@ -149,7 +149,7 @@ void BackupDesk::open(Parts parts) {
   const Parts& own = parts_.emplace(std::move(parts));
   timer_ = own.clock.timer(*this);
   revocation_timer_ = own.clock.timer(*this);
-  own.store.subscribe(*this);
+  subscription_ += own.store.subscribe({this, &BackupDesk::on_change});
   follow_settings();
 }
 
@@ -203,10 +203,8 @@ void BackupDesk::close() {
   condition_.reset();
   writing_.cancel();
   finding_last_.cancel();
-  if (parts_) {
-    parts_->store.forget(*this);
-    parts_->store.unsubscribe(*this);
-  }
+  confirmation_.cancel();
+  subscription_.cancel();
   cluster_interval_.reset();
   timer_.reset();
   revocation_timer_.reset();
@@ -297,7 +295,8 @@ void BackupDesk::start_next() {
   if (queue_.empty() || !parts_) return;
   if (parts_->store.membership().standing().leader == raft::kNobody)
     return on_confirmed(fail(Code::kUnavailable, "no leader"));
-  if (parts_->store.confirm(*this)) on_confirmed({});
+  confirmation_ = parts_->store.confirm({this, &BackupDesk::on_confirmed});
+  if (!confirmation_.is_pending()) on_confirmed({});
 }
 
 // The keys are read on the queue that saves them, so the backup has all files of one moment.

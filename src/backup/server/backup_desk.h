@@ -25,7 +25,7 @@
 
 namespace coracle::control {
 
-class BackupDesk final : port::Alarm, store::ReadWaiter, api::Feed {
+class BackupDesk final : port::Alarm {
  public:
   struct Parts {
     store::Store& store;
@@ -56,8 +56,8 @@ class BackupDesk final : port::Alarm, store::ReadWaiter, api::Feed {
   struct Run;
   class WriteJob;
   void on_alarm(port::Timer& timer) override;
-  void on_confirmed(Result<> outcome) override;
-  void on_change(const api::Change& change) override;
+  void on_confirmed(Result<> outcome);
+  void on_change(const api::Change& change);
   void follow_settings();
   void enqueue(Request request);
   void back_up_revocations();
@@ -84,6 +84,8 @@ class BackupDesk final : port::Alarm, store::ReadWaiter, api::Feed {
   std::unique_ptr<cluster::NodeCondition> condition_;
   port::JobHandle finding_last_;
   port::JobHandle writing_;
+  Handle confirmation_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::control

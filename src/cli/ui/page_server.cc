@@ -92,9 +92,7 @@ PageServer::PageServer(port_linux::Machine& machine,
       budget_(machine.clock()),
       server_(machine.clock(), budget_, *this) {}
 
-PageServer::~PageServer() {
-  machine_.clock().cancel_turn_end(*this);
-}
+PageServer::~PageServer() = default;
 
 Result<> PageServer::listen(uint16_t port) {
   listener_ = TRY(machine_.network().listen({"127.0.0.1", port}, *this));

@@ -44,7 +44,7 @@ Result<bool> AgentEnrollment::load() {
   return true;
 }
 
-void AgentEnrollment::check_certificate(Completion<Result<bool>> is_accepted) {
+void AgentEnrollment::check_certificate(Callback<Result<bool>> is_accepted) {
   if (config_.join.empty() || !pki::parse_join_token(config_.token))
     return is_accepted.complete(true);
   // The first release kept no digest: this is most likely the token that the device joined with.
@@ -94,7 +94,7 @@ Result<bool> AgentEnrollment::on_renewal(const ApiResponse& response) {
                     " first; to stay in the current cluster, start without --join"}));
 }
 
-Result<> AgentEnrollment::join_cluster(Completion<Result<>> done) {
+Result<> AgentEnrollment::join_cluster(Callback<Result<>> done) {
   // Invalid options are refused before a token is used up.
   if (saved_ca_bundle_.empty()) TRY(make_layout(config_, host_.disk(), host_.links()));
   if (config_.join.empty() || config_.token.empty())

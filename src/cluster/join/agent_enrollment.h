@@ -22,9 +22,9 @@ class AgentEnrollment {
   // An agent that is started with a token that it has not seen before asks whether its certificate
   // is still accepted. If not, as after a revocation or a missed rotation, it must join again, and
   // keeps all its data. A token of another cluster is an error.
-  void check_certificate(Completion<Result<bool>> is_accepted);
+  void check_certificate(Callback<Result<bool>> is_accepted);
 
-  Result<> join_cluster(Completion<Result<>> done);  // After an error `done` is not called.
+  Result<> join_cluster(Callback<Result<>> done);  // After an error `done` is not called.
 
   // Counts this start, and saves the identity.
   Result<> record_start();
@@ -44,7 +44,7 @@ class AgentEnrollment {
   AgentIdentity identity_;
   std::string saved_ca_bundle_;
   std::vector<port::Endpoint> servers_;
-  Completion<Result<bool>> is_accepted_;
+  Callback<Result<bool>> is_accepted_;
 };
 
 }  // namespace coracle::cluster

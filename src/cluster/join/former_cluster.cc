@@ -121,7 +121,7 @@ Result<> forget_found_cluster(port::Disk& disk, const std::string& data_dir) {
   return disk.sync_directory(data_dir);
 }
 
-FormerClusterWatch::FormerClusterWatch(const Parts& parts, Completion<> on_found)
+FormerClusterWatch::FormerClusterWatch(const Parts& parts, Callback<> on_found)
     : parts_(parts),
       on_found_(std::move(on_found)),
       started_(parts.host.clock().now()),
@@ -134,12 +134,9 @@ FormerClusterWatch::FormerClusterWatch(const Parts& parts, Completion<> on_found
   is_settled_ = disk.stat(parts.config.data_dir + kJoinedFile) ||
                 disk.stat(parts.config.data_dir + kSeparateClusterFile);
   if (is_deferred_) refuse_joins(*saved);
-  parts_.membership.listen(*this);
+  subscription_ +=
+      parts_.membership.subscribe_to_standing({this, &FormerClusterWatch::on_standing});
   search();
-}
-
-FormerClusterWatch::~FormerClusterWatch() {
-  parts_.membership.unlisten(*this);
 }
 
 void FormerClusterWatch::search() {

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "base/backoff.h"
-#include "cluster/completion.h"
+#include "base/callback.h"
 #include "cluster/identity.h"
 #include "cluster/join/join_site.h"
 #include "cluster/report/node_warnings.h"
@@ -33,7 +33,7 @@ Result<> forget_found_cluster(port::Disk& disk, const std::string& data_dir);
 // Searches, less and less often, while a running server is the only member: the other servers may
 // be switched on later. If they expect it, `on_found` must restart the server, provided
 // that nothing is lost by that. Otherwise it warns, and admits no device.
-class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListener, port::Alarm {
+class FormerClusterWatch final : ClusterSearch::Listener, port::Alarm {
  public:
   struct Parts {
     Host host;
@@ -45,8 +45,7 @@ class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListene
     const Config& config;
     bool is_first_start;
   };
-  FormerClusterWatch(const Parts& parts, Completion<> on_found);
-  ~FormerClusterWatch();
+  FormerClusterWatch(const Parts& parts, Callback<> on_found);
   FormerClusterWatch(const FormerClusterWatch&) = delete;
   FormerClusterWatch& operator=(const FormerClusterWatch&) = delete;
 
@@ -57,7 +56,7 @@ class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListene
 
  private:
   void on_search_ended(const std::optional<FoundCluster>& found) override;
-  void on_standing() override { search(); }
+  void on_standing() { search(); }
   void on_alarm(port::Timer&) override { search(); }
   void search();
   void on_expected_elsewhere(const FoundCluster& found);
@@ -68,7 +67,7 @@ class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListene
   port::JobQueue& job_queue() const { return parts_.host.queue(port::QueueName::kNodeState); }
 
   const Parts parts_;
-  Completion<> on_found_;
+  Callback<> on_found_;
   const Mono started_;
   ClusterSearch search_;
   NodeWarnings warnings_;
@@ -80,6 +79,7 @@ class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListene
   bool is_deferred_ = false;  // as the file says
   bool is_settled_ = false;   // It has joined, or is meant to be a cluster of its own.
   port::JobHandle restarting_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

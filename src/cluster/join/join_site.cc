@@ -87,9 +87,7 @@ Result<> check_token_is_new(const api::NodeRecord& record, const BootstrapToken&
 
 // --- One device on its way in
 
-class JoinSite::Joining final : public api::Caller,
-                                public ServerAdmission::Applicant,
-                                public RecordUpdate::Editor {
+class JoinSite::Joining final : public RecordUpdate::Editor {
  public:
   Joining(JoinSite& site, http::Response& response, http::Request request, Wish wish)
       : site_(site),
@@ -98,18 +96,14 @@ class JoinSite::Joining final : public api::Caller,
         wish_(std::move(wish)),
         device_(device_of(wish_)),
         record_(site.context_, *this) {}
-  ~Joining() {
-    site_.client_.forget(*this);
-    if (site_.servers_ != nullptr) site_.servers_->forget(*this);
-  }
 
   // Checks the token and counts its use before anything is given away.
   void start();
 
  private:
   enum class Step : uint8_t { kCount, kClaim, kAdmit, kNode, kGiveBack };
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
-  void on_admitted(Result<std::string> answer_json) override;
+  void on_answer(Result<api::ObjectRef> answer);
+  void on_admitted(Result<std::string> answer_json);
   Result<std::string> revise(json::Node record) override;
   void on_updated(Result<> outcome) override;
   Result<> check_name_is_free() const;
@@ -137,6 +131,7 @@ class JoinSite::Joining final : public api::Caller,
   uint32_t attempts_ = 0;
   std::string token_;  // whose use was counted, by its id
   Error refusal_;      // told when that was undone
+  Handle calls_;
 };
 
 void JoinSite::Joining::start() {
@@ -193,7 +188,7 @@ void JoinSite::Joining::claim_name() {
 bool JoinSite::Joining::count(int64_t uses) {
   std::optional<api::Call> call = site_.gate_.counting(token_, device_, uses);
   if (!call) return false;
-  site_.client_.submit(std::move(*call), *this, 0);
+  calls_ += site_.client_.submit(std::move(*call), {this, &Joining::on_answer});
   return true;
 }
 
@@ -209,7 +204,10 @@ void JoinSite::Joining::admit() {
   if (wish_.role != "server") return put_record();
   json::Tree tree;
   const Result<json::Node> body = tree.parse(request_.body);
-  site_.servers_->admit(body ? *body : json::Node(), *this);
+  Result<Handle> admission =
+      site_.servers_->admit(body ? *body : json::Node(), {this, &Joining::on_admitted});
+  if (!admission) return on_admitted(admission.error());
+  calls_ += std::move(*admission);
 }
 
 void JoinSite::Joining::on_admitted(Result<std::string> answer_json) {
@@ -254,10 +252,10 @@ void JoinSite::Joining::put_node() {
   call.verb = stored ? api::CallVerb::kMergePatch : api::CallVerb::kCreate;
   call.body = stored ? takeover_patch(identity, wish_.hardware)
                      : new_node_body(wish_.node, identity, wish_.taints);
-  site_.client_.submit(std::move(call), *this, 0);
+  calls_ += site_.client_.submit(std::move(call), {this, &Joining::on_answer});
 }
 
-void JoinSite::Joining::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void JoinSite::Joining::on_answer(Result<api::ObjectRef> answer) {
   if (answer && step_ == Step::kGiveBack) return refuse(refusal_);
   if (answer) return step_ == Step::kCount ? claim_name() : finish();
   const Code code = answer.error().code;
@@ -307,15 +305,19 @@ void JoinSite::Joining::refuse(const Error& error) {
 
 // --- A token that this server may not have seen yet
 
-class JoinSite::Confirmation final : public store::ReadWaiter {
+class JoinSite::Confirmation final {
  public:
   Confirmation(JoinSite& site, http::Request request, http::Response& response)
       : site_(site),
         request_(std::move(request)),
         response_(response) {}
-  ~Confirmation() { site_.context_.store.forget(*this); }
 
-  void on_confirmed(Result<> outcome) override {
+  void start() {
+    confirmation_ = site_.context_.store.confirm({this, &Confirmation::on_confirmed});
+    if (!confirmation_.is_pending()) on_confirmed({});
+  }
+
+  void on_confirmed(Result<> outcome) {
     const auto self = site_.confirming_.extract(&response_);
     static_cast<void>(place.try_resize(0));
     if (!outcome)
@@ -329,6 +331,7 @@ class JoinSite::Confirmation final : public store::ReadWaiter {
   JoinSite& site_;
   const http::Request request_;
   http::Response& response_;
+  Handle confirmation_;
 };
 
 bool JoinSite::names_unknown_token(const http::Request& request) const {
@@ -348,7 +351,7 @@ void JoinSite::confirm_then_serve(http::Request&& request, http::Response& respo
   made->place.open(joins_, owner);
   if (!made->place.try_resize(1)) return answer_status(response, busy());
   Confirmation& confirmation = *(confirming_[&response] = std::move(made));
-  if (context_.store.confirm(confirmation)) confirmation.on_confirmed({});
+  confirmation.start();
 }
 
 void JoinSite::serve_token_request(const http::Request& request, http::Response& response) {

@@ -32,19 +32,11 @@ struct JoinTerms : ClusterNetworks {
   Duration certificate_life;
 };
 
-// Lets a device become a server. Answers later, exactly once, unless forgotten.
+// Lets a device become a server.
 class ServerAdmission {
  public:
-  class Applicant {
-   public:
-    // Adds to the answer, or says why not.
-    virtual void on_admitted(Result<std::string> answer_json) = 0;
-
-   protected:
-    ~Applicant() = default;
-  };
-  virtual void admit(json::Node request, Applicant& applicant) = 0;
-  virtual void forget(Applicant& applicant) = 0;
+  // `done` gets JSON to add to the answer.  It is never called from inside the call.
+  virtual Result<Handle> admit(json::Node request, Callback<Result<std::string>> done) = 0;
   // What a present member was given when it joined, as of now. kForbidden for any other.
   virtual Result<std::string> welcome_of(uint64_t cluster, uint64_t member) const = 0;
 

@@ -86,7 +86,7 @@ Error changed_secrets_key(const Config& config) {
 
 }  // namespace
 
-void KeyRepair::start(Completion<Result<>> done) {
+void KeyRepair::start(Callback<Result<>> done) {
   done_ = std::move(done);
   port::Disk& disk = host_.disk();
   std::optional<MemberFile> self = read_member_file(disk, config_.data_dir);

@@ -36,7 +36,7 @@ class KeyRepair {
   KeyRepair(Host host, const Config& config) : host_(host), config_(config), call_(host) {}
 
   // Before the keys are loaded. It is done at once if they are intact or there is no other member.
-  void start(Completion<Result<>> done);
+  void start(Callback<Result<>> done);
 
  private:
   void load_keys();
@@ -54,7 +54,7 @@ class KeyRepair {
   bool lacks_secrets_key_ = false;
   KeyFetch fetch_;
   Mono deadline_;
-  Completion<Result<>> done_;
+  Callback<Result<>> done_;
 };
 
 struct KeyRequest {

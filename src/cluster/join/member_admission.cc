@@ -54,24 +54,13 @@ MemberAdmission::MemberAdmission(store::Membership& membership,
       vault_(vault),
       retry_(clock.timer(*this)) {}
 
-MemberAdmission::~MemberAdmission() {
-  membership_.forget(*this);
-}
-
-void MemberAdmission::admit(json::Node request, Applicant& applicant) {
-  Result<store::Member> member = read_member(request, family_of_members(membership_.members()));
-  if (!member) return applicant.on_admitted(member.error());
+Result<Handle> MemberAdmission::admit(json::Node request, Callback<Result<std::string>> done) {
+  store::Member member = TRY(read_member(request, family_of_members(membership_.members())));
   if (queue_.size() >= kQueueMax)
-    return applicant.on_admitted(
-        fail(Code::kUnavailable, "too many servers are joining at once; try again later"));
-  queue_.push_back({std::move(*member), &applicant, clock_.now() + kPatience});
+    return fail(Code::kUnavailable, "too many servers are joining at once; try again later");
+  queue_.push_back({std::move(member), std::move(done), clock_.now() + kPatience});
   if (queue_.size() == 1) retry_->arm(clock_.now());
-}
-
-void MemberAdmission::forget(Applicant& applicant) {
-  for (Application& each : queue_) {
-    if (each.applicant == &applicant) each.applicant = nullptr;
-  }
+  return queue_.back().done.handle();
 }
 
 Result<std::string> MemberAdmission::welcome_of(uint64_t cluster, uint64_t member) const {
@@ -88,7 +77,9 @@ void MemberAdmission::next() {
   const auto old = std::ranges::find_if(
       members, [&](const store::Member& each) { return each.name == wanted.name; });
   asked_ = true;
-  if (old == members.end()) return membership_.put_member(wanted, *this);
+  if (old == members.end())
+    return member_change_ +=
+           membership_.put_member(wanted, {this, &MemberAdmission::on_membership});
   if (old->id == membership_.standing().self) {
     asked_ = false;
     return answer(fail(
@@ -98,7 +89,7 @@ void MemberAdmission::next() {
   }
   LOG(kInfo, "daemon: a server is rejoining with an empty store", kv("name", wanted.name),
       kv("member", old->id));
-  membership_.remove(old->id, *this);
+  member_change_ += membership_.remove(old->id, {this, &MemberAdmission::on_membership});
 }
 
 void MemberAdmission::on_membership(Result<> outcome) {
@@ -122,10 +113,10 @@ void MemberAdmission::on_membership(Result<> outcome) {
 }
 
 void MemberAdmission::answer(Result<std::string> text) {
-  Applicant* applicant = queue_.front().applicant;
+  Callback<Result<std::string>> done = std::move(queue_.front().done);
   queue_.pop_front();
   if (!queue_.empty()) retry_->arm(clock_.now());
-  if (applicant != nullptr) applicant->on_admitted(std::move(text));
+  done.complete(std::move(text));
 }
 
 std::string MemberAdmission::welcome(const store::Member& member) const {

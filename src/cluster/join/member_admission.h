@@ -15,27 +15,25 @@
 
 namespace coracle::cluster {
 
-class MemberAdmission final : public ServerAdmission, store::MembershipWaiter, port::Alarm {
+class MemberAdmission final : public ServerAdmission, port::Alarm {
  public:
   MemberAdmission(store::Membership& membership,
                   port::Clock& clock,
                   const Identity& identity,
                   const store::Vault& vault);
-  ~MemberAdmission();
   MemberAdmission(const MemberAdmission&) = delete;
   MemberAdmission& operator=(const MemberAdmission&) = delete;
 
-  void admit(json::Node request, Applicant& applicant) override;
-  void forget(Applicant& applicant) override;
+  Result<Handle> admit(json::Node request, Callback<Result<std::string>> done) override;
   Result<std::string> welcome_of(uint64_t cluster, uint64_t member) const override;
 
  private:
   struct Application {
     store::Member member;
-    Applicant* applicant = nullptr;  // null: has left
+    Callback<Result<std::string>> done;
     Mono until;
   };
-  void on_membership(Result<> outcome) override;
+  void on_membership(Result<> outcome);
   void on_alarm(port::Timer&) override { next(); }
   void next();
   void answer(Result<std::string> text);
@@ -48,6 +46,7 @@ class MemberAdmission final : public ServerAdmission, store::MembershipWaiter, p
   std::deque<Application> queue_;  // the first one is under way
   bool asked_ = false;
   std::unique_ptr<port::Timer> retry_;
+  Handle member_change_;
 };
 
 }  // namespace coracle::cluster

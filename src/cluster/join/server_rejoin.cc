@@ -43,7 +43,7 @@ Error without_other_servers(const Config& config, const Error& damage) {
 Result<> ServerRejoin::start(const Layout& layout,
                              const Identity& identity,
                              const Error& damage,
-                             Completion<Result<>> done) {
+                             Callback<Result<>> done) {
   port::Disk& disk = host_.disk();
   const std::string directory = config_.data_dir + "/store";
   const Result<MemberFile> self = read_known_members(disk, config_.data_dir);

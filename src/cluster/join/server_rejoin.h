@@ -20,7 +20,7 @@ class ServerRejoin {
   Result<> start(const Layout& layout,
                  const Identity& identity,
                  const Error& damage,
-                 Completion<Result<>> done);
+                 Callback<Result<>> done);
 
  private:
   void send();
@@ -33,7 +33,7 @@ class ServerRejoin {
   http::TlsClientOptions tls_;
   http::Request request_;
   size_t attempt_ = 0;
-  Completion<Result<>> done_;
+  Callback<Result<>> done_;
 };
 
 // `damage` with the remedies of a server that is alone.

@@ -45,7 +45,7 @@ Result<std::string> authenticate_ca(std::string_view text,
 
 }  // namespace
 
-Result<> TokenJoin::start(Application application, Completion<Result<JoinAnswer>> done) {
+Result<> TokenJoin::start(Application application, Callback<Result<JoinAnswer>> done) {
   token_ = TRY(pki::parse_join_token(config_.token));
   servers_ = TRY(parse_join_addresses(config_.join));
   application_ = std::move(application);

@@ -25,7 +25,7 @@ class TokenJoin {
   TokenJoin(Host host, const Config& config) : host_(host), config_(config), call_(host) {}
 
   // After an error `done` is not called.
-  Result<> start(Application application, Completion<Result<JoinAnswer>> done);
+  Result<> start(Application application, Callback<Result<JoinAnswer>> done);
 
  private:
   Result<> update_own_address();
@@ -47,7 +47,7 @@ class TokenJoin {
   size_t round_ = 0;
   std::string refusals_;  // by the servers that were dropped
   std::string failures_;  // of this round
-  Completion<Result<JoinAnswer>> done_;
+  Callback<Result<JoinAnswer>> done_;
 };
 
 }  // namespace coracle::cluster

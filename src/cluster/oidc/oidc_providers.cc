@@ -28,13 +28,8 @@ OidcProviders::OidcProviders(Host host, store::Store& store)
       store_(store),
       update_({store, host.clock(), host.random()}, *this),
       save_timer_(host.clock().timer(*this)) {
-  store_.subscribe(*this);
+  subscription_ += store_.subscribe({this, &OidcProviders::on_change});
   load_setting();
-}
-
-OidcProviders::~OidcProviders() {
-  store_.unsubscribe(*this);
-  host_.clock().cancel_turn_end(*this);
 }
 
 // At once, because the API server checks its open streams at the end of this turn.

@@ -15,14 +15,12 @@
 namespace coracle::cluster {
 
 class OidcProviders final : public api::IdTokens,
-                            api::Feed,
                             ProviderKeys::Listener,
                             RecordUpdate::Editor,
                             port::Alarm,
                             port::TurnEnd {
  public:
   OidcProviders(Host host, store::Store& store);
-  ~OidcProviders();
   OidcProviders(const OidcProviders&) = delete;
   OidcProviders& operator=(const OidcProviders&) = delete;
 
@@ -32,7 +30,7 @@ class OidcProviders final : public api::IdTokens,
   bool await_keys(std::string_view token, KeyWaiter& waiter) override;
 
  private:
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_download_wait_over() override;
   Result<std::string> revise(json::Node record) override;
   void on_updated(Result<> outcome) override;
@@ -52,6 +50,7 @@ class OidcProviders final : public api::IdTokens,
   RecordUpdate update_;
   std::unique_ptr<port::Timer> save_timer_;
   Backoff save_backoff_{seconds(1), minutes(10)};
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

@@ -17,7 +17,7 @@ constexpr Duration kProbeTimeout = seconds(5);
 // is therefore also asked for its readiness, which needs no certificate but can be a moment old.
 Result<> QuorumProbe::start(const std::vector<port::Endpoint>& servers,
                             const Identity& identity,
-                            Completion<std::string> done) {
+                            Callback<std::string> done) {
   ASSERT(pending_ == 0);
   targets_.clear();
   answers_.clear();

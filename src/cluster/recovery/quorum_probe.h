@@ -19,7 +19,7 @@ class QuorumProbe final : port::Alarm {
   // serves it, or nothing if none does within a few seconds. After an error it is not called.
   Result<> start(const std::vector<port::Endpoint>& servers,
                  const Identity& identity,
-                 Completion<std::string> done);
+                 Callback<std::string> done);
   // From now on, a server whose state has reached this version does not count.
   void ignore_versions_from(uint64_t version) { ignored_from_ = version; }
 
@@ -51,7 +51,7 @@ class QuorumProbe final : port::Alarm {
   std::vector<Answer> answers_;
   uint64_t ignored_from_ = UINT64_MAX;
   size_t pending_ = 0;
-  Completion<std::string> done_;
+  Callback<std::string> done_;
 };
 
 }  // namespace coracle::cluster

@@ -55,12 +55,8 @@ RevocationFile::RevocationFile(Host host, store::Store& store, std::string data_
       store_(store),
       data_dir_(std::move(data_dir)),
       timer_(host.clock().timer(*this)) {
-  store_.subscribe(*this);
+  subscription_ += store_.subscribe({this, &RevocationFile::on_change});
   timer_->arm(host_.clock().now() + kStateRetry);
-}
-
-RevocationFile::~RevocationFile() {
-  store_.unsubscribe(*this);
 }
 
 void RevocationFile::on_change(const api::Change& change) {

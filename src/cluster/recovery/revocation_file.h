@@ -18,15 +18,14 @@ Result<std::vector<std::string>> read_revocation_files(port::Disk& disk,
                                                        const std::string& data_dir);
 
 // Keeps the file current while a server runs.
-class RevocationFile final : api::Feed, port::Alarm {
+class RevocationFile final : port::Alarm {
  public:
   RevocationFile(Host host, store::Store& store, std::string data_dir);
-  ~RevocationFile();
   RevocationFile(const RevocationFile&) = delete;
   RevocationFile& operator=(const RevocationFile&) = delete;
 
  private:
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_alarm(port::Timer& timer) override;
 
   Host host_;
@@ -34,6 +33,7 @@ class RevocationFile final : api::Feed, port::Alarm {
   const std::string data_dir_;
   std::unique_ptr<port::Timer> timer_;  // armed while the file may be outdated
   port::JobHandle saves_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

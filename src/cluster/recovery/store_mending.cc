@@ -39,7 +39,10 @@ StoreMending::StoreMending(Parts parts)
                 parts_.machine.clock(),
                 parts_.machine.random(),
                 {"coracle", parts_.node_name}) {
-  parts_.store.membership().listen(*this);
+  subscription_ +=
+      parts_.store.membership().subscribe_to_standing({this, &StoreMending::on_standing});
+  subscription_ +=
+      parts_.store.membership().subscribe_to_damaged_rows({this, &StoreMending::on_row_damaged});
   const Result<std::string> written = parts_.machine.disk().read_file(data_dir() + kMemberFile);
   if (written) member_text_ = *written;
   secrets_key_digest_ = newest_secrets_key_digest(parts_.machine.disk(), data_dir());
@@ -52,11 +55,6 @@ StoreMending::StoreMending(Parts parts)
   const bool has_news = replaced_ || rebuilt_;
   if (has_news || told)
     timer_->arm(parts_.machine.clock().now() + (has_news ? kTellAfter : kLookAgain));
-}
-
-StoreMending::~StoreMending() {
-  parts_.store.membership().unlisten(*this);
-  parts_.client.forget(*this);
 }
 
 void StoreMending::on_standing() {
@@ -163,7 +161,7 @@ void StoreMending::set_condition(std::string_view status,
   call.key = {&api::kNode, {}, parts_.node_name};
   call.subresource = api::Subresource::kStatus;
   call.body = json::write(patch);
-  parts_.client.submit(std::move(call), *this, 0);
+  calls_ += parts_.client.submit(std::move(call), api::ignore_answer);
 }
 
 bool StoreMending::tell_replaced() {

@@ -10,8 +10,8 @@
 
 #include "api/client.h"
 #include "api/event_recorder.h"
+#include "base/callback.h"
 #include "base/result.h"
-#include "cluster/completion.h"
 #include "cluster/host.h"
 #include "port/clock.h"
 #include "store/store.h"
@@ -21,7 +21,7 @@ namespace coracle::cluster {
 // While a server runs: ends it when its store is found to be damaged, and tells of a replaced one
 // when that has a vote again. Tells by an Event and by the Node's condition StoreDamaged, which is
 // True until all can be read again, and for ten minutes at least.
-class StoreMending final : store::StandingListener, api::Caller, port::Alarm {
+class StoreMending final : port::Alarm {
  public:
   struct Parts {
     Host machine;
@@ -29,15 +29,13 @@ class StoreMending final : store::StandingListener, api::Caller, port::Alarm {
     api::Client& client;
     std::string directory;  // of the store
     std::string node_name;
-    Completion<Error> on_unusable;  // The store is damaged or fenced.
+    Callback<Error> on_unusable;  // The store is damaged or fenced.
   };
   explicit StoreMending(Parts parts);
-  ~StoreMending();
 
  private:
-  void on_standing() override;
-  void on_row_damaged(const std::string& key) override;
-  void on_answer(uint64_t, Result<api::ObjectRef>) override {}
+  void on_standing();
+  void on_row_damaged(const std::string& key);
   void on_alarm(port::Timer&) override;
   bool tell_replaced();  // false: the cluster does not know this server well enough yet
   void report_rebuild();
@@ -57,6 +55,8 @@ class StoreMending final : store::StandingListener, api::Caller, port::Alarm {
   std::unique_ptr<port::Timer> timer_;  // armed while there is something to tell
   api::EventRecorder recorder_;
   port::JobHandle fence_check_;
+  Handle calls_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

@@ -28,12 +28,7 @@ NodeCondition::NodeCondition(api::Client& client,
       node_(std::move(node)),
       type_(type),
       timer_(clock.timer(*this)) {
-  client_.subscribe(*this);
-}
-
-NodeCondition::~NodeCondition() {
-  client_.unsubscribe(*this);
-  client_.forget(*this);
+  subscription_ += client_.subscribe({this, &NodeCondition::on_change});
 }
 
 void NodeCondition::set(std::string problem) {
@@ -71,10 +66,10 @@ void NodeCondition::on_alarm(port::Timer&) {
   call.subresource = api::Subresource::kStatus;
   call.body = json::write(patch.root());
   is_writing_ = true;
-  client_.submit(std::move(call), *this, 0);
+  calls_ += client_.submit(std::move(call), {this, &NodeCondition::on_answer});
 }
 
-void NodeCondition::on_answer(uint64_t, Result<api::ObjectRef>) {
+void NodeCondition::on_answer(Result<api::ObjectRef>) {
   is_writing_ = false;
   timer_->arm(clock_.now() + backoff_.next());
 }

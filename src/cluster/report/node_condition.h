@@ -14,19 +14,18 @@
 
 namespace coracle::cluster {
 
-class NodeCondition final : api::Feed, api::Caller, port::Alarm {
+class NodeCondition final : port::Alarm {
  public:
   // `type` must be a constant. Nothing is written before the first call of set().
   NodeCondition(api::Client& client, port::Clock& clock, std::string node, std::string_view type);
-  ~NodeCondition();
   NodeCondition(const NodeCondition&) = delete;
   NodeCondition& operator=(const NodeCondition&) = delete;
 
   void set(std::string problem);  // empty: there is none
 
  private:
-  void on_change(const api::Change& change) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_change(const api::Change& change);
+  void on_answer(Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
 
   api::Client& client_;
@@ -37,6 +36,8 @@ class NodeCondition final : api::Feed, api::Caller, port::Alarm {
   std::unique_ptr<port::Timer> timer_;
   Backoff backoff_{seconds(1), minutes(1)};
   bool is_writing_ = false;
+  Handle calls_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

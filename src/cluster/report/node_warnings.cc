@@ -53,10 +53,10 @@ void NodeWarnings::add(std::string_view node, std::string_view reason, std::stri
 }
 
 void NodeWarnings::on_alarm(port::Timer&) {
-  client_.submit(waiting_.front(), *this, 0);
+  calls_ += client_.submit(waiting_.front(), {this, &NodeWarnings::on_answer});
 }
 
-void NodeWarnings::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void NodeWarnings::on_answer(Result<api::ObjectRef> answer) {
   const bool is_done = answer || answer.error().code == Code::kAlreadyExists ||
                        answer.error().code == Code::kInvalid ||
                        answer.error().code == Code::kBadRequest;

@@ -18,13 +18,12 @@ namespace coracle::cluster {
 std::string report_text(std::string_view message);
 
 // Sends them one after another, and repeats each until it is stored. The Node need not exist.
-class NodeWarnings final : api::Caller, port::Alarm {
+class NodeWarnings final : port::Alarm {
  public:
   NodeWarnings(api::Client& client, port::Clock& clock)
       : client_(client),
         clock_(clock),
         retry_(clock.timer(*this)) {}
-  ~NodeWarnings() { client_.forget(*this); }
   NodeWarnings(const NodeWarnings&) = delete;
   NodeWarnings& operator=(const NodeWarnings&) = delete;
 
@@ -33,7 +32,7 @@ class NodeWarnings final : api::Caller, port::Alarm {
 
  private:
   void on_alarm(port::Timer& timer) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(Result<api::ObjectRef> answer);
 
   api::Client& client_;
   port::Clock& clock_;
@@ -41,6 +40,7 @@ class NodeWarnings final : api::Caller, port::Alarm {
   std::deque<api::Call> waiting_;  // the first one is under way
   Backoff backoff_{milliseconds(500), minutes(1)};
   int64_t serial_ = 0;  // in the name of the latest
+  Handle calls_;
 };
 
 // One Event for each key that the daemon ignores. Null if there is none.

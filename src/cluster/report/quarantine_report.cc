@@ -36,13 +36,8 @@ QuarantineReport::QuarantineReport(api::Client& client,
       started_(clock.now()),
       events_(client, clock, random, {"coracle", node}),
       timer_(clock.timer(*this)) {
-  client_.subscribe(*this);
+  subscription_ += client_.subscribe({this, &QuarantineReport::on_change});
   timer_->arm(clock_.now());
-}
-
-QuarantineReport::~QuarantineReport() {
-  client_.unsubscribe(*this);
-  client_.forget(*this);
 }
 
 void QuarantineReport::on_change(const api::Change& change) {
@@ -75,7 +70,7 @@ void QuarantineReport::delete_pod(const api::Object& pod) {
   call.key = {&api::kPod, std::string(pod.ns()), std::string(pod.name())};
   call.expected_uid = pod.uid();
   call.grace_seconds = 0;
-  client_.submit(std::move(call), *this, 0);
+  calls_ += client_.submit(std::move(call), api::ignore_answer);
 }
 
 }  // namespace coracle::cluster

@@ -12,7 +12,7 @@
 
 namespace coracle::cluster {
 
-class QuarantineReport final : api::Feed, api::Caller, port::Alarm {
+class QuarantineReport final : port::Alarm {
  public:
   // Null if there is nothing to report. The state of `client` must be complete.
   static std::unique_ptr<QuarantineReport> start(api::Client& client,
@@ -23,13 +23,11 @@ class QuarantineReport final : api::Feed, api::Caller, port::Alarm {
                    port::Clock& clock,
                    port::Random& random,
                    const std::string& node);
-  ~QuarantineReport();
   QuarantineReport(const QuarantineReport&) = delete;
   QuarantineReport& operator=(const QuarantineReport&) = delete;
 
  private:
-  void on_change(const api::Change& change) override;
-  void on_answer(uint64_t, Result<api::ObjectRef>) override {}
+  void on_change(const api::Change& change);
   void on_alarm(port::Timer&) override;
   void delete_pod(const api::Object& pod);
 
@@ -42,6 +40,8 @@ class QuarantineReport final : api::Feed, api::Caller, port::Alarm {
   // The first Events may find no leader, and each expires after an hour.
   Backoff repeat_{seconds(2), minutes(30)};
   std::vector<std::string> uids_;  // of the objects that were reported last
+  Handle calls_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

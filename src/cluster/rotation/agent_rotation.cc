@@ -25,12 +25,7 @@ AgentRotation::AgentRotation(api::Client& client,
       node_name_(std::move(node_name)),
       owner_(owner),
       timer_(clock.timer(*this)) {
-  client_.subscribe(*this);
-}
-
-AgentRotation::~AgentRotation() {
-  client_.unsubscribe(*this);
-  client_.forget(*this);
+  subscription_ += client_.subscribe({this, &AgentRotation::on_change});
 }
 
 void AgentRotation::check() {
@@ -61,10 +56,11 @@ void AgentRotation::on_alarm(port::Timer&) {
   if (std::exchange(tokens_renewed_for_, wanted) != wanted) owner_.renew_pod_tokens();
   if (owner_.is_renewing_pod_tokens()) return timer_->arm(clock_.now() + kPoll);
   reporting_ = true;
-  client_.submit(annotate_node(node_name_, kInstalledCaAnnotation, wanted), *this, 0);
+  calls_ += client_.submit(annotate_node(node_name_, kInstalledCaAnnotation, wanted),
+                           {this, &AgentRotation::on_answer});
 }
 
-void AgentRotation::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void AgentRotation::on_answer(Result<api::ObjectRef> answer) {
   reporting_ = false;
   timer_->arm(clock_.now() + (answer ? kPoll : kAnnotationRetry));
 }

@@ -12,7 +12,7 @@
 
 namespace coracle::cluster {
 
-class AgentRotation final : api::Feed, api::Caller, port::Alarm {
+class AgentRotation final : port::Alarm {
  public:
   class Owner {
    public:
@@ -26,15 +26,14 @@ class AgentRotation final : api::Feed, api::Caller, port::Alarm {
   };
 
   AgentRotation(api::Client& client, port::Clock& clock, std::string node_name, Owner& owner);
-  ~AgentRotation();
   AgentRotation(const AgentRotation&) = delete;
   AgentRotation& operator=(const AgentRotation&) = delete;
 
   void check();  // after the certificate was renewed
 
  private:
-  void on_change(const api::Change& change) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_change(const api::Change& change);
+  void on_answer(Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
 
   api::Client& client_;
@@ -47,6 +46,8 @@ class AgentRotation final : api::Feed, api::Caller, port::Alarm {
   Mono ask_again_;
   Backoff backoff_{seconds(3), minutes(10)};
   bool reporting_ = false;
+  Handle calls_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

@@ -38,15 +38,10 @@ CaRotation::CaRotation(const CredentialContext& context)
       timer_(context.clock.timer(*this)),
       update_(context, *this),
       token_secrets_(context.client, context.clock) {
-  context_.store.subscribe(*this);
-  context_.store.membership().listen(*this);
+  subscription_ += context_.store.subscribe({this, &CaRotation::on_change});
+  subscription_ +=
+      context_.store.membership().subscribe_to_standing({this, &CaRotation::on_standing});
   wake(Duration{});
-}
-
-CaRotation::~CaRotation() {
-  context_.store.unsubscribe(*this);
-  context_.store.membership().unlisten(*this);
-  context_.client.forget(*this);
 }
 
 // --- The operator
@@ -273,13 +268,13 @@ void CaRotation::annotate_nodes(const RotationRecord& record) {
   if (wanted_pins_.empty() || annotating_ > 0) return;
   for (const api::ObjectRef& node : nodes_behind(record)) {
     if (node_annotation(*node, kWantedCaAnnotation) == wanted_pins_) continue;
-    context_.client.submit(annotate_node(node->name(), kWantedCaAnnotation, wanted_pins_), *this,
-                           0);
+    calls_ += context_.client.submit(annotate_node(node->name(), kWantedCaAnnotation, wanted_pins_),
+                                     {this, &CaRotation::on_answer});
     if (++annotating_ == kAnnotatingMax) return;
   }
 }
 
-void CaRotation::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void CaRotation::on_answer(Result<api::ObjectRef> answer) {
   if (!answer)
     error_log_.log(context_.clock.now(), "cluster: cannot annotate a node", answer.error());
   if (--annotating_ == 0) wake(answer ? Duration{} : kRetryAfter);

@@ -39,14 +39,9 @@ struct CredentialContext : RecordContext {
   CredentialUser& user;
 };
 
-class CaRotation final : RecordUpdate::Editor,
-                         api::Feed,
-                         api::Caller,
-                         store::StandingListener,
-                         port::Alarm {
+class CaRotation final : RecordUpdate::Editor, port::Alarm {
  public:
   explicit CaRotation(const CredentialContext& context);
-  ~CaRotation();
   CaRotation(const CaRotation&) = delete;
   CaRotation& operator=(const CaRotation&) = delete;
 
@@ -59,9 +54,9 @@ class CaRotation final : RecordUpdate::Editor,
  private:
   Result<std::string> revise(json::Node record) override;
   void on_updated(Result<> outcome) override;
-  void on_change(const api::Change& change) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
-  void on_standing() override { wake(Duration{}); }
+  void on_change(const api::Change& change);
+  void on_answer(Result<api::ObjectRef> answer);
+  void on_standing() { wake(Duration{}); }
   void on_alarm(port::Timer& timer) override;
 
   void wake(Duration after);
@@ -86,6 +81,8 @@ class CaRotation final : RecordUpdate::Editor,
   size_t annotating_ = 0;
   bool again_ = false;  // something happened while the update ran
   RetryErrorLog error_log_;
+  Handle calls_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

@@ -34,13 +34,9 @@ KubeconfigExpiry::KubeconfigExpiry(const RecordContext& context,
       admin_life_(admin_life),
       timer_(context.clock.timer(*this)),
       update_(context, *this) {
-  context_.store.subscribe(*this);
+  subscription_ += context_.store.subscribe({this, &KubeconfigExpiry::on_change});
   note_steps();
   check();
-}
-
-KubeconfigExpiry::~KubeconfigExpiry() {
-  context_.store.unsubscribe(*this);
 }
 
 void KubeconfigExpiry::check() {

@@ -19,17 +19,13 @@
 
 namespace coracle::cluster {
 
-class KubeconfigExpiry final : public http::LifeExtensions,
-                               RecordUpdate::Editor,
-                               api::Feed,
-                               port::Alarm {
+class KubeconfigExpiry final : public http::LifeExtensions, RecordUpdate::Editor, port::Alarm {
  public:
   // `admin_life` is that of the administrator's certificate in `identity`.
   KubeconfigExpiry(const RecordContext& context,
                    const ClusterTime& time,
                    const Identity& identity,
                    Duration admin_life);
-  ~KubeconfigExpiry();
   KubeconfigExpiry(const KubeconfigExpiry&) = delete;
   KubeconfigExpiry& operator=(const KubeconfigExpiry&) = delete;
 
@@ -39,7 +35,7 @@ class KubeconfigExpiry final : public http::LifeExtensions,
  private:
   using Certificate = api::UserRecord::Certificate;
 
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_alarm(port::Timer& timer) override;
   Result<std::string> revise(json::Node record) override;
   void on_updated(Result<> outcome) override;
@@ -59,6 +55,7 @@ class KubeconfigExpiry final : public http::LifeExtensions,
   Duration lead_;                                // of the cluster time over the monotonic clock
   Wall steady_since_;                            // the cluster time has not stepped since
   bool is_listing_admin_ = false;
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

@@ -73,7 +73,7 @@ ServerRecords::ServerRecords(const CredentialContext& context, ServerRecordOptio
       admin_record_(api::record_name("user", "admin")),
       timer_(context.clock.timer(*this)),
       update_(context, *this) {
-  context_.store.subscribe(*this);
+  subscription_ += context_.store.subscribe({this, &ServerRecords::on_change});
   std::erase_if(options_.first_tokens, [this](const BootstrapToken& token) {
     if (!context_.store.get(api::kConfigMap, api::kRecordNamespace,
                             api::record_name("token", token.id)))
@@ -86,11 +86,6 @@ ServerRecords::ServerRecords(const CredentialContext& context, ServerRecordOptio
     return true;
   });
   check();
-}
-
-ServerRecords::~ServerRecords() {
-  context_.store.unsubscribe(*this);
-  context_.client.forget(*this);
 }
 
 void ServerRecords::check() {
@@ -176,10 +171,10 @@ void ServerRecords::store_token() {
   call.key = {&api::kSecret, std::string(kTokenNamespace), token_secret_name(token.id)};
   call.body = token_secret_body(token);
   storing_token_ = true;
-  context_.client.submit(std::move(call), *this, 0);
+  calls_ += context_.client.submit(std::move(call), {this, &ServerRecords::on_answer});
 }
 
-void ServerRecords::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void ServerRecords::on_answer(Result<api::ObjectRef> answer) {
   storing_token_ = false;
   token_stored_ = answer || answer.error().code == Code::kAlreadyExists;
   token_stored_ ? check() : on_updated(answer.error());

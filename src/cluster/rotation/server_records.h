@@ -34,10 +34,9 @@ Result<std::string> add_certificate(json::Node record,
                                     const Identity& identity,
                                     const ClusterTime& time);
 
-class ServerRecords final : RecordUpdate::Editor, api::Feed, api::Caller, port::Alarm {
+class ServerRecords final : RecordUpdate::Editor, port::Alarm {
  public:
   ServerRecords(const CredentialContext& context, ServerRecordOptions options);
-  ~ServerRecords();
   ServerRecords(const ServerRecords&) = delete;
   ServerRecords& operator=(const ServerRecords&) = delete;
 
@@ -48,8 +47,8 @@ class ServerRecords final : RecordUpdate::Editor, api::Feed, api::Caller, port::
   enum class Task : uint8_t { kToken, kNames, kAdmin, kAdminList, kTokenIds };
   Result<std::string> revise(json::Node record) override;
   void on_updated(Result<> outcome) override;
-  void on_change(const api::Change& change) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_change(const api::Change& change);
+  void on_answer(Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
   void store_token();
   void start(Task task, std::string record);
@@ -67,6 +66,8 @@ class ServerRecords final : RecordUpdate::Editor, api::Feed, api::Caller, port::
   bool storing_token_ = false;
   std::string refused_admin_;  // the certificate that the running update replaces
   Backoff backoff_{milliseconds(40), seconds(5)};
+  Handle calls_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

@@ -55,14 +55,9 @@ SettingsKeeper::SettingsKeeper(const RecordContext& context,
       update_(context, *this),
       check_(context.clock.timer(*this)),
       notify_(context.clock.timer(*this)) {
-  context_.store.subscribe(*this);
+  subscription_ += context_.store.subscribe({this, &SettingsKeeper::on_change});
   check_->arm(context_.clock.now());
   notify_later();
-}
-
-SettingsKeeper::~SettingsKeeper() {
-  context_.store.unsubscribe(*this);
-  client_.forget(*this);
 }
 
 void SettingsKeeper::notify_later() {
@@ -120,10 +115,10 @@ void SettingsKeeper::publish_for_agents(const SettingValues& values) {
   call.key = {&api::kService, "default", "kubernetes"};
   call.body = json::write(tree.root());
   call.expected_version = service->version();  // A server that lags must not undo a change.
-  client_.submit(std::move(call), *this, 0);
+  calls_ += client_.submit(std::move(call), {this, &SettingsKeeper::on_answer});
 }
 
-void SettingsKeeper::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void SettingsKeeper::on_answer(Result<api::ObjectRef> answer) {
   on_updated(answer ? Result<>() : answer.error());
 }
 

@@ -16,7 +16,7 @@ namespace coracle::cluster {
 // The values that hold once this server's options are stored, by its local state.
 SettingValues cluster_settings(store::Store& store, const SettingValues& given);
 
-class SettingsKeeper final : RecordUpdate::Editor, api::Feed, api::Caller, port::Alarm {
+class SettingsKeeper final : RecordUpdate::Editor, port::Alarm {
  public:
   class Listener {
    public:
@@ -32,15 +32,14 @@ class SettingsKeeper final : RecordUpdate::Editor, api::Feed, api::Caller, port:
                  api::Client& client,
                  SettingValues given,
                  Listener& listener);
-  ~SettingsKeeper();
   SettingsKeeper(const SettingsKeeper&) = delete;
   SettingsKeeper& operator=(const SettingsKeeper&) = delete;
 
  private:
   Result<std::string> revise(json::Node record) override;
   void on_updated(Result<> outcome) override;
-  void on_change(const api::Change& change) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_change(const api::Change& change);
+  void on_answer(Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
   void notify_later();
   void publish_for_agents(const SettingValues& values);
@@ -54,6 +53,8 @@ class SettingsKeeper final : RecordUpdate::Editor, api::Feed, api::Caller, port:
   std::unique_ptr<port::Timer> check_;
   std::unique_ptr<port::Timer> notify_;
   Backoff backoff_{milliseconds(100), seconds(10)};
+  Handle calls_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

@@ -67,13 +67,8 @@ FirstTokenWindow::FirstTokenWindow(api::Client& client, port::Clock& clock)
     : client_(client),
       clock_(clock),
       timer_(clock.timer(*this)) {
-  client_.subscribe(*this);
+  subscription_ += client_.subscribe({this, &FirstTokenWindow::on_change});
   timer_->arm(clock_.now());
-}
-
-FirstTokenWindow::~FirstTokenWindow() {
-  client_.unsubscribe(*this);
-  client_.forget(*this);
 }
 
 void FirstTokenWindow::on_change(const api::Change& change) {
@@ -83,7 +78,7 @@ void FirstTokenWindow::on_change(const api::Change& change) {
     timer_->arm(clock_.now());
 }
 
-void FirstTokenWindow::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void FirstTokenWindow::on_answer(Result<api::ObjectRef> answer) {
   if (!answer) timer_->arm(clock_.now() + kRetryAfterFailure);
 }
 
@@ -97,7 +92,9 @@ void FirstTokenWindow::on_alarm(port::Timer&) {
     const BootstrapToken token = read_token_secret(secret->parse(tree));
     if (token.role != "server" || token.description != kFirstTokenDescription) continue;
     const int64_t left = token.server_minutes.value_or(0) - passed;
-    if (passed > 0 || left <= 0) client_.submit(count_down_call(*secret, left), *this, 0);
+    if (passed > 0 || left <= 0)
+      calls_ +=
+          client_.submit(count_down_call(*secret, left), {this, &FirstTokenWindow::on_answer});
     if (left <= 0)
       LOG(kInfo, "cluster: the first server's token now admits only agents", kv("id", token.id));
     counted_until_ = now;

@@ -19,22 +19,23 @@ inline constexpr std::string_view kFirstTokenDescription = "from --token of the 
 Result<std::vector<BootstrapToken>> first_tokens(const Config& config);
 
 // It runs on the leader, counts the minutes down in the token's Secret, and then changes its role.
-class FirstTokenWindow final : api::Feed, api::Caller, port::Alarm {
+class FirstTokenWindow final : port::Alarm {
  public:
   FirstTokenWindow(api::Client& client, port::Clock& clock);
-  ~FirstTokenWindow();
   FirstTokenWindow(const FirstTokenWindow&) = delete;
   FirstTokenWindow& operator=(const FirstTokenWindow&) = delete;
 
  private:
-  void on_change(const api::Change& change) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_change(const api::Change& change);
+  void on_answer(Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
 
   api::Client& client_;
   port::Clock& clock_;
   const std::unique_ptr<port::Timer> timer_;
   std::optional<Mono> counted_until_;  // unset: no token is being counted down
+  Handle calls_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

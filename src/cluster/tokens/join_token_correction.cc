@@ -40,7 +40,7 @@ void JoinTokenCorrection::correct() {
     call.key = {&api::kSecret, std::string(kTokenNamespace), std::string(secret->name())};
     call.body = json::write(patch.root());
     call.expected_version = secret->version();
-    client_.submit(std::move(call), *this, 0);
+    calls_ += client_.submit(std::move(call), api::ignore_answer);
   }
 }
 

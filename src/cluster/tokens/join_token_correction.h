@@ -13,14 +13,13 @@
 
 namespace coracle::cluster {
 
-class JoinTokenCorrection final : api::Caller, port::Alarm {
+class JoinTokenCorrection final : port::Alarm {
  public:
   JoinTokenCorrection(api::Client& client, port::Clock& clock)
       : client_(client),
         clock_(clock),
         timer_(clock.timer(*this)),
         since_version_(client.state().version()) {}
-  ~JoinTokenCorrection() { client_.forget(*this); }
   JoinTokenCorrection(const JoinTokenCorrection&) = delete;
   JoinTokenCorrection& operator=(const JoinTokenCorrection&) = delete;
 
@@ -28,7 +27,6 @@ class JoinTokenCorrection final : api::Caller, port::Alarm {
   void on_date_learned(Wall now, Duration step);
 
  private:
-  void on_answer(uint64_t, Result<api::ObjectRef>) override {}
   void on_alarm(port::Timer&) override;
   void correct();
 
@@ -39,6 +37,7 @@ class JoinTokenCorrection final : api::Caller, port::Alarm {
   Wall estimate_;  // at the step
   Duration step_;
   const uint64_t since_version_;  // older tokens may have expired while the servers were off
+  Handle calls_;
 };
 
 }  // namespace coracle::cluster

@@ -18,7 +18,7 @@ constexpr Duration kRetryAfter = seconds(1);
 }  // namespace
 
 void TokenSecretRenewal::start(std::string key_pem) {
-  client_.forget(*this);
+  calls_.cancel();
   key_ = std::move(key_pem);
   after_.clear();
   timer_->arm(clock_.now());
@@ -54,11 +54,11 @@ bool TokenSecretRenewal::visit(const api::ObjectRef& secret) {
   call.key = {&api::kSecret, std::string(secret->ns()), std::string(secret->name())};
   call.body = R"({"data":{"token":null}})";
   call.expected_version = secret->version();
-  client_.submit(std::move(call), *this, 0);
+  calls_ += client_.submit(std::move(call), {this, &TokenSecretRenewal::on_answer});
   return false;
 }
 
-void TokenSecretRenewal::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void TokenSecretRenewal::on_answer(Result<api::ObjectRef> answer) {
   const Code code = answer ? Code::kNotFound : answer.error().code;
   if (code == Code::kConflict) return timer_->arm(clock_.now() + kBetweenSlices);
   if (code == Code::kUnavailable || code == Code::kTimeout || code == Code::kTooManyRequests)

@@ -11,13 +11,12 @@
 
 namespace coracle::cluster {
 
-class TokenSecretRenewal final : api::Visitor, api::Caller, port::Alarm {
+class TokenSecretRenewal final : api::Visitor, port::Alarm {
  public:
   TokenSecretRenewal(api::Client& client, port::Clock& clock)
       : client_(client),
         clock_(clock),
         timer_(clock.timer(*this)) {}
-  ~TokenSecretRenewal() { client_.forget(*this); }
   TokenSecretRenewal(const TokenSecretRenewal&) = delete;
   TokenSecretRenewal& operator=(const TokenSecretRenewal&) = delete;
 
@@ -26,7 +25,7 @@ class TokenSecretRenewal final : api::Visitor, api::Caller, port::Alarm {
 
  private:
   bool visit(const api::ObjectRef& secret) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
   bool has_old_token(const api::Object& secret) const;
 
@@ -37,6 +36,7 @@ class TokenSecretRenewal final : api::Visitor, api::Caller, port::Alarm {
   std::string after_;   // storage key of the last Secret that is done
   std::string asking_;  // likewise, of the one that is being written
   size_t slice_bytes_ = 0;
+  Handle calls_;
 };
 
 }  // namespace coracle::cluster

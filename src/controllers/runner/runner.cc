@@ -92,8 +92,6 @@ Runner::Runner(api::Client& client,
 
 Runner::~Runner() {
   stop();
-  client_.forget(*this);
-  clock_.cancel_turn_end(*this);
 }
 
 void Runner::start() {
@@ -490,7 +488,10 @@ void Runner::submit_calls(uint64_t number, const api::TurnBudget& budget) {
     std::string body = std::exchange(call.body, {});
     api::Call out = call;
     out.body = std::move(body);
-    client_.submit(std::move(out), *this, number + run.sent++);
+    calls_ += client_.submit(std::move(out),
+                             [this, token = number + run.sent++](Result<api::ObjectRef> answer) {
+                               on_answer(token, std::move(answer));
+                             });
   } while (run.sent < end && !budget.is_spent());
   if (run.sent < run.round_end) submitting_.push_back(number);
   if (!submitting_.empty()) clock_.at_turn_end(*this);

@@ -33,7 +33,6 @@
 namespace coracle::controllers {
 
 class Runner final : api::Informed,
-                     api::Caller,
                      port::TurnEnd,
                      port::Alarm,
                      TimeZones,
@@ -113,7 +112,7 @@ class Runner final : api::Informed,
   void on_change(const api::Change& change) override;
   std::string read_zone_file(const std::string& path, size_t bytes_max) const override;
   Memory& of(const api::Key& key) override { return memories_[key]; }
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
   void on_rescan_begun(const Controller& controller) override;
@@ -184,6 +183,7 @@ class Runner final : api::Informed,
   api::Relocation* scheduler_ = nullptr;
   api::ListenerPorts listeners_;
   const api::AddressPool* pool_ = nullptr;
+  Handle calls_;
 };
 
 }  // namespace coracle::controllers

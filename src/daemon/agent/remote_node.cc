@@ -38,14 +38,8 @@ RemoteNode::RemoteNode(AgentState& state, ApiConnection& connection, Options opt
                {state.layout.node_name, connection.is_foreign()
                                             ? nodeapi::ClientCertificates::kAllReviewed
                                             : nodeapi::ClientCertificates::kServersOnly}) {
-  client_.subscribe(*this);
+  subscription_ += client_.subscribe({this, &RemoteNode::on_change});
   wait_for_servers_->arm(state.platform.clock().now() + kWaitForServers);
-}
-
-RemoteNode::~RemoteNode() {
-  client_.unsubscribe(*this);
-  client_.forget(*this);
-  state_.platform.clock().cancel_turn_end(*this);
 }
 
 void RemoteNode::on_links_changed() {
@@ -99,11 +93,11 @@ void RemoteNode::create_node_object() {
     api::request_encryption(tree.root());
     call.body = json::write(tree.root());
   }
-  client_.submit(std::move(call), *this, 0);
+  calls_ += client_.submit(std::move(call), {this, &RemoteNode::on_answer});
   create_retry_->arm(state_.platform.clock().now() + kCreateRetryAfter);
 }
 
-void RemoteNode::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void RemoteNode::on_answer(Result<api::ObjectRef> answer) {
   if (!answer && answer.error().code != Code::kAlreadyExists)
     error_log_.log(state_.platform.clock().now(), "daemon: cannot register the Node",
                    answer.error());

@@ -15,11 +15,7 @@
 
 namespace coracle::daemon {
 
-class RemoteNode final : public ApiConnection::Node,
-                         api::Feed,
-                         api::Caller,
-                         port::Alarm,
-                         port::TurnEnd {
+class RemoteNode final : public ApiConnection::Node, port::Alarm, port::TurnEnd {
  public:
   struct Options {
     bool has_cache = false;
@@ -27,7 +23,6 @@ class RemoteNode final : public ApiConnection::Node,
     std::unique_ptr<StandaloneNode> standalone;
   };
   RemoteNode(AgentState& state, ApiConnection& connection, Options options);
-  ~RemoteNode();
   RemoteNode(const RemoteNode&) = delete;
   RemoteNode& operator=(const RemoteNode&) = delete;
 
@@ -44,8 +39,8 @@ class RemoteNode final : public ApiConnection::Node,
   enum class Stage : uint8_t { kWaitingForState, kWaitingForPodRange, kRunning, kEnding };
 
   void on_state_complete() override { state_.platform.clock().at_turn_end(*this); }
-  void on_change(const api::Change& change) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_change(const api::Change& change);
+  void on_answer(Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
   void on_turn_end() override;
   void try_to_start();
@@ -68,6 +63,8 @@ class RemoteNode final : public ApiConnection::Node,
   std::unique_ptr<cluster::QuarantineReport> quarantine_report_;
   std::unique_ptr<LocalNode> node_;
   KubeletServer kubelet_;
+  Handle calls_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::daemon

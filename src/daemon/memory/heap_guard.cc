@@ -31,14 +31,10 @@ HeapGuard::HeapGuard(ServerState& state, ControlPlane& control_plane)
       condition_(control_plane.client(), clock_, state.node_name(), "MemoryShort"),
       update_(state.record_context(), *this),
       timer_(clock_.timer(*this)) {
-  state_.store->subscribe(*this);
+  subscription_ += state_.store->subscribe({this, &HeapGuard::on_change});
   condition_.set({});
   on_pause_changed();
   timer_->arm(clock_.now() + kPoll);
-}
-
-HeapGuard::~HeapGuard() {
-  state_.store->unsubscribe(*this);
 }
 
 // The record may report a shortage that has ended with a restart, or a pause that has changed.

@@ -14,10 +14,9 @@
 
 namespace coracle::daemon {
 
-class HeapGuard final : api::Feed, cluster::RecordUpdate::Editor, port::Alarm {
+class HeapGuard final : cluster::RecordUpdate::Editor, port::Alarm {
  public:
   HeapGuard(ServerState& state, ControlPlane& control_plane);
-  ~HeapGuard();
   HeapGuard(const HeapGuard&) = delete;
   HeapGuard& operator=(const HeapGuard&) = delete;
 
@@ -29,7 +28,7 @@ class HeapGuard final : api::Feed, cluster::RecordUpdate::Editor, port::Alarm {
     Mono until;  // unless its server repeats it, as a dead one does not
   };
 
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_alarm(port::Timer& timer) override;
   Result<std::string> revise(json::Node record) override;
   void on_updated(Result<> outcome) override;
@@ -53,6 +52,7 @@ class HeapGuard final : api::Feed, cluster::RecordUpdate::Editor, port::Alarm {
   Mono announce_at_;
   bool is_record_current_ = true;
   size_t changes_ = 0;  // since the last check
+  Handle subscription_;
 };
 
 }  // namespace coracle::daemon

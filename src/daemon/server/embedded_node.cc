@@ -20,12 +20,7 @@ EmbeddedNode::EmbeddedNode(ServerState& state, ControlPlane& control_plane)
                control_plane.client(),
                {state.node_name(), nodeapi::ClientCertificates::kUnlessRevoked}) {
   node_client_.show_only_pods_of(state_.node_name());
-  state_.store->subscribe(*this);
-}
-
-EmbeddedNode::~EmbeddedNode() {
-  state_.store->unsubscribe(*this);
-  state_.platform.clock().cancel_turn_end(*this);
+  subscription_ += state_.store->subscribe({this, &EmbeddedNode::on_change});
 }
 
 Result<bool> EmbeddedNode::set_up_links() {
@@ -88,7 +83,7 @@ void EmbeddedNode::on_turn_end() {
   } else if (!has_other_pod_range(*state_.store, state_.layout())) {
     return;
   }
-  state_.store->unsubscribe(*this);
+  subscription_.cancel();
   state_.inputs.post(std::move(input));
 }
 

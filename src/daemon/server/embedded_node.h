@@ -14,10 +14,9 @@
 
 namespace coracle::daemon {
 
-class EmbeddedNode final : api::Feed, port::TurnEnd {
+class EmbeddedNode final : port::TurnEnd {
  public:
   EmbeddedNode(ServerState& state, ControlPlane& control_plane);
-  ~EmbeddedNode();
   EmbeddedNode(const EmbeddedNode&) = delete;
   EmbeddedNode& operator=(const EmbeddedNode&) = delete;
 
@@ -32,7 +31,7 @@ class EmbeddedNode final : api::Feed, port::TurnEnd {
   http::Server& http() { return kubelet_.http(); }
 
  private:
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_turn_end() override;
 
   ServerState& state_;
@@ -45,6 +44,7 @@ class EmbeddedNode final : api::Feed, port::TurnEnd {
   KubeletServer kubelet_;
   std::unique_ptr<cluster::NodeCache> cache_;
   bool has_links_ = false;
+  Handle subscription_;
 };
 
 }  // namespace coracle::daemon

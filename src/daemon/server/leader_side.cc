@@ -130,23 +130,21 @@ LeaderSide::LeaderSide(cluster::Host machine,
 
 LeaderSide::~LeaderSide() {
   stop();
-  own_client_.forget(*this);
-  clock_.cancel_turn_end(*this);
 }
 
 void LeaderSide::start() {
   started_ = true;
-  store_.membership().listen(*this);
-  store_.subscribe(*this);
+  subscription_ += store_.membership().subscribe_to_standing({this, &LeaderSide::on_standing});
+  subscription_ += store_.membership().subscribe_to_heartbeats({this, &LeaderSide::on_node_alive});
+  subscription_ += store_.subscribe({this, &LeaderSide::on_change});
   on_turn_end();
 }
 
 void LeaderSide::stop() {
   if (!started_) return;
   started_ = false;
-  store_.membership().unlisten(*this);
-  store_.membership().forget(*this);
-  store_.unsubscribe(*this);
+  subscription_.cancel();
+  member_change_.cancel();
   poll_->disarm();
   controllers_.stop();
   first_token_.reset();
@@ -245,7 +243,7 @@ void LeaderSide::hand_over_if_unsuited() {
       continue;
     LOG(kInfo, "daemon: transferring leadership to a better suited server", kv("to", member.name));
     transfer_not_before_ = clock_.now() + kTransferInterval;
-    return membership.transfer(member.id, *this);
+    return member_change_ += membership.transfer(member.id, {this, &LeaderSide::on_membership});
   }
 }
 
@@ -345,7 +343,9 @@ void LeaderSide::write(const api::Kind& kind,
   call.key = {&kind, std::string(ns), std::string(name)};
   call.body = std::move(body);
   ++writes_pending_;
-  own_client_.submit(std::move(call), *this, &kind == &api::kLease ? kLeaseWrite : 0);
+  calls_ += own_client_.submit(
+      std::move(call), [this, token = &kind == &api::kLease ? kLeaseWrite : 0](
+                           Result<api::ObjectRef> answer) { on_answer(token, std::move(answer)); });
 }
 
 void LeaderSide::on_answer(uint64_t token, Result<api::ObjectRef> answer) {

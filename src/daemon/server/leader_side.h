@@ -37,13 +37,7 @@ struct LeaderOptions {
   bool is_paused = false;  // the controllers and the scheduler
 };
 
-class LeaderSide final : store::StandingListener,
-                         store::MembershipWaiter,
-                         api::Feed,
-                         port::TurnEnd,
-                         port::Alarm,
-                         api::Caller,
-                         controllers::Signer {
+class LeaderSide final : port::TurnEnd, port::Alarm, controllers::Signer {
  public:
   LeaderSide(cluster::Host machine,
              store::Store& store,
@@ -66,12 +60,12 @@ class LeaderSide final : store::StandingListener,
     std::string forwarded;
   };
 
-  void on_standing() override { clock_.at_turn_end(*this); }
-  void on_node_alive(std::string_view node) override { controllers_.heard_of(node); }
-  void on_change(const api::Change& change) override;
+  void on_standing() { clock_.at_turn_end(*this); }
+  void on_node_alive(std::string_view node) { controllers_.heard_of(node); }
+  void on_change(const api::Change& change);
   void on_turn_end() override;
   void on_alarm(port::Timer&) override { clock_.at_turn_end(*this); }
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
   Result<std::string> sign(const pki::CertificateOptions& options,
                            std::string_view public_key) override {
     return pki::certify_der(options, public_key, options_.authority, random_);
@@ -80,7 +74,7 @@ class LeaderSide final : store::StandingListener,
   void publish_servers();
   const ServerRecord& record_of(const store::Member& member);
   void hand_over_if_unsuited();
-  void on_membership(Result<>) override {}
+  void on_membership(Result<>) {}
   bool holds_lease(std::string_view name) const;
   void publish_leases();
   void publish_leader(std::string_view name);
@@ -113,6 +107,9 @@ class LeaderSide final : store::StandingListener,
   RetryErrorLog error_log_;
   bool started_ = false;
   bool leading_ = false;
+  Handle calls_;
+  Handle member_change_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::daemon

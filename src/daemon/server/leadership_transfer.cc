@@ -37,7 +37,7 @@ LeadershipTransfer::LeadershipTransfer(store::Membership& membership,
     return;
   }
   timeout_->arm(clock.now() + kTransferTimeout);
-  membership.transfer(successor, *this);
+  member_change_ += membership.transfer(successor, {this, &LeadershipTransfer::on_membership});
 }
 
 }  // namespace coracle::daemon

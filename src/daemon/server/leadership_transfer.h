@@ -11,22 +11,22 @@
 
 namespace coracle::daemon {
 
-class LeadershipTransfer final : store::MembershipWaiter, port::Alarm {
+class LeadershipTransfer final : port::Alarm {
  public:
   // Posts Input::kLeadershipReleased: at once if there is nothing to transfer, and after a second
   // at the latest.
   LeadershipTransfer(store::Membership& membership, port::Clock& clock, LifecycleInputs& inputs);
-  ~LeadershipTransfer() { membership_.forget(*this); }
   LeadershipTransfer(const LeadershipTransfer&) = delete;
   LeadershipTransfer& operator=(const LeadershipTransfer&) = delete;
 
  private:
-  void on_membership(Result<>) override { inputs_.post(Input::kLeadershipReleased); }
+  void on_membership(Result<>) { inputs_.post(Input::kLeadershipReleased); }
   void on_alarm(port::Timer&) override { inputs_.post(Input::kLeadershipReleased); }
 
   store::Membership& membership_;
   LifecycleInputs& inputs_;
   std::unique_ptr<port::Timer> timeout_;
+  Handle member_change_;
 };
 
 }  // namespace coracle::daemon

@@ -77,7 +77,7 @@ void NodeProblemReport::patch_condition(const api::Object& node) {
 void NodeProblemReport::submit(api::Call call) {
   call.verb = api::CallVerb::kMergePatch;
   ++pending_;
-  client_.submit(std::move(call), *this, 0);
+  calls_ += client_.submit(std::move(call), {this, &NodeProblemReport::on_answer});
 }
 
 }  // namespace coracle::daemon

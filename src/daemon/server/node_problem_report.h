@@ -14,10 +14,9 @@
 
 namespace coracle::daemon {
 
-class NodeProblemReport final : client::RemoteListener, api::Caller, port::Alarm {
+class NodeProblemReport final : client::RemoteListener, port::Alarm {
  public:
   NodeProblemReport(Platform& machine, const cluster::AgentIdentity& identity);
-  ~NodeProblemReport() { client_.forget(*this); }
   NodeProblemReport(const NodeProblemReport&) = delete;
   NodeProblemReport& operator=(const NodeProblemReport&) = delete;
 
@@ -30,7 +29,7 @@ class NodeProblemReport final : client::RemoteListener, api::Caller, port::Alarm
   void on_complete() override { timer_->arm(machine_.clock().now()); }
   void on_connection(bool) override {}
   void on_servers(const std::vector<port::Endpoint>&) override {}
-  void on_answer(uint64_t, Result<api::ObjectRef>) override { --pending_; }
+  void on_answer(Result<api::ObjectRef>) { --pending_; }
   void on_alarm(port::Timer& timer) override;
   void patch_condition(const api::Object& node);
   void submit(api::Call call);
@@ -41,6 +40,7 @@ class NodeProblemReport final : client::RemoteListener, api::Caller, port::Alarm
   client::RemoteClient client_;
   std::unique_ptr<port::Timer> timer_;
   size_t pending_ = 0;
+  Handle calls_;
 };
 
 }  // namespace coracle::daemon

@@ -44,8 +44,8 @@ void PeerSide::close() {
   is_closed_ = true;
   guard_.reset();
   if (membership_ == nullptr) return;
-  membership_->unlisten(*this);
-  membership_->forget(*this);
+  subscription_.cancel();
+  member_change_.cancel();
   membership_ = nullptr;
 }
 
@@ -98,7 +98,7 @@ Result<> PeerSide::open(store::Membership& membership,
     LOG(kWarn, "daemon: cannot start server discovery", kv("error", made.error().message));
   authorities_ = pki::split_bundle(identity.peer_bundle).size();
   line_.connect(*peers_);
-  membership.listen(*this);
+  subscription_ += membership.subscribe_to_standing({this, &PeerSide::on_standing});
   timer_->arm(machine_.clock().now());
   return {};
 }
@@ -167,7 +167,8 @@ void PeerSide::tell_addresses() {
     LOG(kInfo, "daemon: the address of this server changed",
         kv("from", member.addresses.empty() ? std::string("none") : member.addresses.front()),
         kv("to", now.addresses.front()));
-    return membership_->put_member(std::move(now), *this);
+    return member_change_ +=
+           membership_->put_member(std::move(now), {this, &PeerSide::on_membership});
   }
 }
 

@@ -25,8 +25,6 @@ class PeerSide final : public cluster::ClockReportSender,
                        public control::MemberLinks,
                        peer::ClockListener,
                        peer::CallerListener,
-                       store::MembershipWaiter,
-                       store::StandingListener,
                        cluster::BeaconListener,
                        port::Alarm {
  public:
@@ -60,7 +58,7 @@ class PeerSide final : public cluster::ClockReportSender,
   }
 
  private:
-  void on_membership(Result<> outcome) override;
+  void on_membership(Result<> outcome);
   void on_connected() override { time_.on_connected(); }
   void on_clock_report(raft::NodeId member, std::string_view report) override {
     time_.on_report(member, report);
@@ -70,7 +68,7 @@ class PeerSide final : public cluster::ClockReportSender,
   }
   void on_refused_caller(const std::string& host) override;
   void on_unknown_member(const std::string& host) override;
-  void on_standing() override;
+  void on_standing();
   void on_alarm(port::Timer& timer) override;
   void on_found(uint64_t member, const port::Endpoint& server) override;
   void search();
@@ -92,6 +90,8 @@ class PeerSide final : public cluster::ClockReportSender,
   std::unique_ptr<port::Timer> search_;  // while there is no leader
   Backoff search_backoff_{seconds(2), seconds(16)};
   size_t authorities_ = 0;  // how many peer CAs are trusted
+  Handle member_change_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::daemon

@@ -13,19 +13,19 @@
 
 namespace coracle::daemon {
 
-class StateConfirmation final : store::ReadWaiter, port::Alarm {
+class StateConfirmation final : port::Alarm {
  public:
   StateConfirmation(store::Store& store, port::Clock& clock)
       : store_(store),
         clock_(clock),
         timer_(clock.timer(*this)) {}
-  ~StateConfirmation() { store_.forget(*this); }
   StateConfirmation(const StateConfirmation&) = delete;
   StateConfirmation& operator=(const StateConfirmation&) = delete;
 
   // True: it is so already. Else `agent` hears of it.
   bool ask() {
-    confirmed_ = store_.confirm(*this);
+    confirmation_ = store_.confirm({this, &StateConfirmation::on_confirmed});
+    confirmed_ = !confirmation_.is_pending();
     asking_ = !confirmed_;
     return confirmed_;
   }
@@ -35,7 +35,7 @@ class StateConfirmation final : store::ReadWaiter, port::Alarm {
   }
 
  private:
-  void on_confirmed(Result<> outcome) override {
+  void on_confirmed(Result<> outcome) {
     asking_ = false;
     if (!outcome) return;
     confirmed_ = true;
@@ -56,6 +56,7 @@ class StateConfirmation final : store::ReadWaiter, port::Alarm {
   node::Agent* agent_ = nullptr;
   bool asking_ = false;
   bool confirmed_ = false;
+  Handle confirmation_;
 };
 
 }  // namespace coracle::daemon

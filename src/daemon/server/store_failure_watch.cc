@@ -35,12 +35,8 @@ void write_unwritable_status(port::Disk& disk,
 StoreFailureWatch::StoreFailureWatch(const Parts& parts)
     : parts_(parts),
       timer_(parts.machine.clock().timer(*this)) {
-  parts_.membership.listen(*this);
+  subscription_ += parts_.membership.subscribe_to_standing({this, &StoreFailureWatch::on_standing});
   on_standing();
-}
-
-StoreFailureWatch::~StoreFailureWatch() {
-  parts_.membership.unlisten(*this);
 }
 
 void StoreFailureWatch::on_standing() {

@@ -21,7 +21,7 @@
 
 namespace coracle::daemon {
 
-class StoreFailureWatch final : store::StandingListener, node::DiskMonitorListener, port::Alarm {
+class StoreFailureWatch final : node::DiskMonitorListener, port::Alarm {
  public:
   struct Parts {
     Platform& machine;
@@ -31,12 +31,11 @@ class StoreFailureWatch final : store::StandingListener, node::DiskMonitorListen
     LifecycleInputs& inputs;
   };
   explicit StoreFailureWatch(const Parts& parts);
-  ~StoreFailureWatch();
   StoreFailureWatch(const StoreFailureWatch&) = delete;
   StoreFailureWatch& operator=(const StoreFailureWatch&) = delete;
 
  private:
-  void on_standing() override;
+  void on_standing();
   void on_data_disk_changed() override;
   void on_data_disk_probed() override;
   void on_alarm(port::Timer& timer) override;
@@ -46,6 +45,7 @@ class StoreFailureWatch final : store::StandingListener, node::DiskMonitorListen
   std::unique_ptr<port::Timer> timer_;          // armed only while the store is stalled or failed
   std::unique_ptr<node::DiskMonitor> monitor_;  // once it has failed
   std::unique_ptr<NodeProblemReport> report_;
+  Handle subscription_;
 };
 
 // For `coracle status`. `consequence` says what the daemon does meanwhile.

@@ -21,10 +21,6 @@ SecureStream::SecureStream(port::Clock& clock,
       tls_(std::move(tls)),
       events_(events) {}
 
-SecureStream::~SecureStream() {
-  clock_.cancel_turn_end(*this);
-}
-
 void SecureStream::accept(std::unique_ptr<port::Stream> stream, std::string_view early) {
   stream_ = std::move(stream);
   stream_->listen_to(*this);

@@ -31,7 +31,6 @@ class SecureEvents {
 class SecureStream final : private port::StreamEvents, private port::TurnEnd, private port::Alarm {
  public:
   SecureStream(port::Clock& clock, std::unique_ptr<TlsSession> tls, SecureEvents& events);
-  ~SecureStream();
   SecureStream(const SecureStream&) = delete;
   SecureStream& operator=(const SecureStream&) = delete;
 

@@ -48,7 +48,6 @@ ImageHandler::ImageHandler(Context context)
 }
 
 ImageHandler::~ImageHandler() {
-  context_.client.forget(*this);
   if (context_.updater != nullptr) context_.updater->use_peers(nullptr);
 }
 
@@ -104,7 +103,10 @@ Result<> ImageHandler::authorize(const http::Request& request, http::Response& r
   call.key.kind = &api::kSubjectAccessReviewKind;
   call.body = question.review;
   reviewed_.emplace(++last_token_, std::move(question));
-  context_.client.submit(std::move(call), *this, last_token_);
+  calls_ += context_.client.submit(std::move(call),
+                                   [this, token = last_token_](Result<api::ObjectRef> answer) {
+                                     on_answer(token, std::move(answer));
+                                   });
   return {};
 }
 

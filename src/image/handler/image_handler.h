@@ -22,7 +22,7 @@ class Updater;
 
 namespace coracle::nodeapi {
 
-class ImageHandler final : public http::Site, node::PeerDirectory, api::Caller {
+class ImageHandler final : public http::Site, node::PeerDirectory {
  public:
   struct Context {
     api::Client& client;  // has the Nodes, and may create reviews
@@ -57,7 +57,7 @@ class ImageHandler final : public http::Site, node::PeerDirectory, api::Caller {
   struct Found;
 
   node::PeerAccess peer_access() override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
   Result<> authorize(const http::Request& request, http::Response& response);
   Result<> answer(const Question& question);
   Result<> answer_bundle(const http::Request& request, http::Response& response);
@@ -70,6 +70,7 @@ class ImageHandler final : public http::Site, node::PeerDirectory, api::Caller {
   std::unique_ptr<port::JobQueue> job_queue_;
   Transfers transfers_{*job_queue_};
   std::map<http::Response*, port::JobHandle> lookups_;
+  Handle calls_;
 };
 
 }  // namespace coracle::nodeapi

@@ -12,9 +12,9 @@ class ApplyingClient : public Client {
  public:
   // Like `kubectl apply --server-side --force-conflicts`. The verb of `call` is not read, and its
   // kind may be any version that is served.
-  virtual void apply(Call call, std::string field_manager, Caller& caller, uint64_t token) = 0;
+  virtual Handle apply(Call call, std::string field_manager, AnswerCallback done) = 0;
   // A dry run of creating the object of `call`, as if none of that name existed.
-  virtual void try_replacement(Call call, Caller& caller, uint64_t token) = 0;
+  virtual Handle try_replacement(Call call, AnswerCallback done) = 0;
 
  protected:
   ~ApplyingClient() = default;

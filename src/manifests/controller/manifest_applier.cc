@@ -34,8 +34,9 @@ ManifestApplier::ManifestApplier(const Context& context,
   directories_.push_back(config.data_dir + "/manifests");
   for (const std::string& directory : directories_)
     watches_.push_back(context_.files.watch(directory, *this, port::WatchScope::kContents));
-  context_.store.subscribe(*this);
-  context_.store.membership().listen(*this);
+  subscription_ += context_.store.subscribe({this, &ManifestApplier::on_change});
+  subscription_ +=
+      context_.store.membership().subscribe_to_standing({this, &ManifestApplier::on_standing});
   wake();
 }
 
@@ -45,10 +46,9 @@ ManifestApplier::~ManifestApplier() {
 
 void ManifestApplier::stop() {
   if (std::exchange(is_stopped_, true)) return;
-  context_.client.forget(*this);
-  context_.store.forget(*this);
-  context_.store.unsubscribe(*this);
-  context_.store.membership().unlisten(*this);
+  calls_.cancel();
+  confirmation_.cancel();
+  subscription_.cancel();
   watches_.clear();
   warnings_.reset();
   timer_->disarm();
@@ -95,7 +95,8 @@ void ManifestApplier::on_alarm(port::Timer& timer) {
   is_pass_due_ = has_failed_ = false;
   if (scan_.files.empty() && read_manifest_records(context_.store).empty()) return;
   is_busy_ = true;
-  if (context_.store.confirm(*this)) on_confirmed({});
+  confirmation_ = context_.store.confirm({this, &ManifestApplier::on_confirmed});
+  if (!confirmation_.is_pending()) on_confirmed({});
 }
 
 // Parsing a bundle of CustomResourceDefinitions would delay Raft's heartbeats.
@@ -189,7 +190,7 @@ bool ManifestApplier::run(const Step& step) {
     case Action::kDelete:
       LOG(kInfo, "cluster: pruning an object", kv("file", step.file),
           kv("kind", step.call.key.kind->name), kv("name", step.call.key.name));
-      context_.client.submit(step.call, *this, 0);
+      calls_ += context_.client.submit(step.call, {this, &ManifestApplier::on_answer});
       return true;
     case Action::kApplyAgain: {
       ManifestRecord record = read_manifest_record(context_.store, step.file);
@@ -266,7 +267,8 @@ bool ManifestApplier::apply_object(const Step& step) {
     return false;
   }
   if (step.action == Action::kTryReplacement) {
-    context_.client.try_replacement(std::move(*call), *this, 0);
+    calls_ +=
+        context_.client.try_replacement(std::move(*call), {this, &ManifestApplier::on_answer});
     return true;
   }
   // `helm template -n` leaves the namespace out of many charts' objects.
@@ -279,7 +281,8 @@ bool ManifestApplier::apply_object(const Step& step) {
                                         "\"default\"; to choose one, begin the file with \"",
                                         api::kNamespaceComment, " NAME\""}));
   progress_[step.file].has_written = true;
-  context_.client.apply(std::move(*call), "coracle-manifests", *this, 0);
+  calls_ += context_.client.apply(std::move(*call), "coracle-manifests",
+                                  {this, &ManifestApplier::on_answer});
   return true;
 }
 
@@ -333,11 +336,12 @@ bool ManifestApplier::finish(const std::string& file) {
 
 bool ManifestApplier::write(const ManifestRecord& record) {
   written_over_ = record.version;
-  context_.client.submit(write_manifest_record(record), *this, 0);
+  calls_ +=
+      context_.client.submit(write_manifest_record(record), {this, &ManifestApplier::on_answer});
   return true;
 }
 
-void ManifestApplier::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void ManifestApplier::on_answer(Result<api::ObjectRef> answer) {
   ASSERT(is_busy_ && !steps_.empty());
   const Step step = std::move(steps_.front());
   steps_.pop_front();

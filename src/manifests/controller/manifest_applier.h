@@ -23,12 +23,7 @@
 
 namespace coracle::cluster {
 
-class ManifestApplier final : api::Feed,
-                              api::Caller,
-                              store::ReadWaiter,
-                              store::StandingListener,
-                              port::FileEvents,
-                              port::Alarm {
+class ManifestApplier final : port::FileEvents, port::Alarm {
  public:
   struct Context {
     store::Store& store;
@@ -71,11 +66,11 @@ class ManifestApplier final : api::Feed,
   };
 
   void on_files_changed() override;
-  void on_standing() override;
-  void on_change(const api::Change& change) override;
+  void on_standing();
+  void on_change(const api::Change& change);
   void on_alarm(port::Timer& timer) override;
-  void on_confirmed(Result<> outcome) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_confirmed(Result<> outcome);
+  void on_answer(Result<api::ObjectRef> answer);
 
   void wake();
   void scan();
@@ -125,6 +120,9 @@ class ManifestApplier final : api::Feed,
   std::unique_ptr<port::JobQueue> job_queue_ =
       context_.queues.create("manifests", port::Priority::kLow);
   port::JobHandle scanning_;
+  Handle calls_;
+  Handle confirmation_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::cluster

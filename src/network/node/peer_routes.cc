@@ -37,14 +37,9 @@ PeerRoutes::PeerRoutes(api::Client& client,
       vxlan_(tunnel != nullptr ? tunnel->options() : TunnelOptions()),
       retry_(clock.timer(*this)) {}
 
-PeerRoutes::~PeerRoutes() {
-  if (started_) client_.unsubscribe(*this);
-  clock_.cancel_turn_end(*this);
-}
-
 void PeerRoutes::start() {
   started_ = true;
-  client_.subscribe(*this);
+  subscription_ += client_.subscribe({this, &PeerRoutes::on_change});
   const Result<std::vector<Cidr>> present = links_.routes_via_gateways();
   for (const Cidr& route : present ? *present : std::vector<Cidr>())
     routes_[route] = Ip();  // of before: its gateway is not known

@@ -18,7 +18,7 @@ namespace coracle::node {
 
 class PodEncryption;
 
-class PeerRoutes final : api::Feed, port::TurnEnd, port::Alarm {
+class PeerRoutes final : port::TurnEnd, port::Alarm {
  public:
   // `pods`: of the whole cluster. Without a tunnel, only neighbours are reached.
   PeerRoutes(api::Client& client,
@@ -28,7 +28,6 @@ class PeerRoutes final : api::Feed, port::TurnEnd, port::Alarm {
              const Networks& pods,
              PeerTunnel* tunnel = nullptr,
              PodEncryption* encryption = nullptr);
-  ~PeerRoutes();
   PeerRoutes(const PeerRoutes&) = delete;
   PeerRoutes& operator=(const PeerRoutes&) = delete;
 
@@ -50,7 +49,7 @@ class PeerRoutes final : api::Feed, port::TurnEnd, port::Alarm {
   };
 
   void read_nodes();
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_turn_end() override;
   void on_alarm(port::Timer&) override { on_turn_end(); }
   Result<Host> read_host() const;
@@ -81,6 +80,7 @@ class PeerRoutes final : api::Feed, port::TurnEnd, port::Alarm {
   api::Pacer pacer_{clock_, *this};
   std::vector<Ip> host_addresses_;
   bool started_ = false;
+  Handle subscription_;
 };
 
 }  // namespace coracle::node

@@ -32,7 +32,6 @@ CriSandbox::CriSandbox(CriRuntime& runtime,
 }
 
 CriSandbox::~CriSandbox() {
-  runtime_.ports().clock.cancel_turn_end(*this);
   runtime_.remove(*this);
 }
 

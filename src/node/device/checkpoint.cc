@@ -54,10 +54,6 @@ DeviceCheckpoint::DeviceCheckpoint(Ports ports, Location location, CheckpointLis
       location_(std::move(location)),
       listener_(listener) {}
 
-DeviceCheckpoint::~DeviceCheckpoint() {
-  ports_.clock.cancel_turn_end(*this);
-}
-
 // Containers that still run were started in this boot, so the loss of the data directory's file
 // cannot give their devices to others.
 void DeviceCheckpoint::load() {

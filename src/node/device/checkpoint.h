@@ -70,7 +70,6 @@ class DeviceCheckpoint final : port::TurnEnd {
     std::string run_directory;
   };
   DeviceCheckpoint(Ports ports, Location location, CheckpointListener& listener);
-  ~DeviceCheckpoint();
   DeviceCheckpoint(const DeviceCheckpoint&) = delete;
   DeviceCheckpoint& operator=(const DeviceCheckpoint&) = delete;
 

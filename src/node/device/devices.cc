@@ -49,11 +49,6 @@ Devices::Devices(const DevicePorts& ports, api::Client& client, DeviceOptions op
                   {options_.data_directory, options_.run_directory},
                   *this) {}
 
-Devices::~Devices() {
-  if (is_subscribed_) client_.unsubscribe(*this);
-  ports_.clock.cancel_turn_end(*this);
-}
-
 void Devices::start(std::unique_ptr<DeviceHost> host) {
   host_ = std::move(host);
   checkpoint_.load();
@@ -64,7 +59,7 @@ void Devices::start(std::unique_ptr<DeviceHost> host) {
   PublisherListener& listener = *this;
   publisher_ =
       std::make_unique<SlicePublisher>(client_, ports_.clock, options_.node_name, listener);
-  client_.subscribe(*this);
+  subscription_ += client_.subscribe({this, &Devices::on_change});
   is_subscribed_ = true;
   on_files_changed();
 }

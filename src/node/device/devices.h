@@ -34,8 +34,7 @@ struct DevicePorts {
   budget::Budget& budget;
 };
 
-class Devices final : api::Feed,
-                      port::FileEvents,
+class Devices final : port::FileEvents,
                       port::TurnEnd,
                       port::Alarm,
                       CheckpointListener,
@@ -43,7 +42,6 @@ class Devices final : api::Feed,
                       PublisherListener {
  public:
   Devices(const DevicePorts& ports, api::Client& client, DeviceOptions options);
-  ~Devices();
   Devices(const Devices&) = delete;
   Devices& operator=(const Devices&) = delete;
 
@@ -76,7 +74,7 @@ class Devices final : api::Feed,
   using ContainerKey = std::pair<std::string, std::string>;  // Pod UID, container
 
   // --- devices.cc
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_files_changed() override;
   void on_turn_end() override;
   void on_alarm(port::Timer&) override { wake(); }
@@ -137,6 +135,7 @@ class Devices final : api::Feed,
   std::vector<DeviceGrant> prepared_grants_;
   bool is_subscribed_ = false;
   bool must_wake_ = false;
+  Handle subscription_;
 };
 
 }  // namespace coracle::node

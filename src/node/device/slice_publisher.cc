@@ -60,10 +60,6 @@ SlicePublisher::SlicePublisher(api::Client& client,
       listener_(listener),
       retry_(clock.timer(*this)) {}
 
-SlicePublisher::~SlicePublisher() {
-  client_.forget(*this);
-}
-
 std::string SlicePublisher::name_of(int64_t index) const {
   return api::slice_name_prefix(node_name_) + std::to_string(index);
 }
@@ -133,7 +129,10 @@ void SlicePublisher::submit(api::CallVerb verb, int64_t index, std::string body)
   call.body = std::move(body);
   is_pending_ = true;
   deleting_ = verb == api::CallVerb::kDelete ? index : -1;
-  client_.submit(std::move(call), *this, static_cast<uint64_t>(index));
+  calls_ += client_.submit(
+      std::move(call), [this, token = static_cast<uint64_t>(index)](Result<api::ObjectRef> answer) {
+        on_answer(token, std::move(answer));
+      });
 }
 
 void SlicePublisher::on_answer(uint64_t token, Result<api::ObjectRef> answer) {

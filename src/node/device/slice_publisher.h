@@ -32,13 +32,12 @@ class PublisherListener {
   ~PublisherListener() = default;
 };
 
-class SlicePublisher final : api::Caller, port::Alarm {
+class SlicePublisher final : port::Alarm {
  public:
   SlicePublisher(api::Client& client,
                  port::Clock& clock,
                  std::string node_name,
                  PublisherListener& listener);
-  ~SlicePublisher();
   SlicePublisher(const SlicePublisher&) = delete;
   SlicePublisher& operator=(const SlicePublisher&) = delete;
 
@@ -47,7 +46,7 @@ class SlicePublisher final : api::Caller, port::Alarm {
   void publish(const std::vector<PublishedDevice>& devices, int64_t& slices);
 
  private:
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
   void on_alarm(port::Timer&) override { listener_.on_publisher_ready(); }
   bool write(const api::Object& node, int64_t index, json::Node spec);
   void submit(api::CallVerb verb, int64_t index, std::string body);
@@ -69,6 +68,7 @@ class SlicePublisher final : api::Caller, port::Alarm {
     uint64_t version = 0;
   };
   std::vector<Written> written_;
+  Handle calls_;
 };
 
 }  // namespace coracle::node

@@ -78,7 +78,9 @@ void PodReporter::write_status(json::Node pod, Mono not_before) {
   sent_patch_ = std::move(patch);
   status_pending_ = true;
   status_paused_until_ = context_.now() + status_pause(record_);
-  node_.client.submit(std::move(call), *this, kStatusCall);
+  calls_ += node_.client.submit(std::move(call), [this](Result<api::ObjectRef> answer) {
+    on_answer(kStatusCall, std::move(answer));
+  });
 }
 
 void PodReporter::delete_object() {
@@ -90,7 +92,9 @@ void PodReporter::delete_object() {
   call.expected_uid = record_.uid;
   call.grace_seconds = 0;
   delete_pending_ = true;
-  node_.client.submit(std::move(call), *this, kDeleteCall);
+  calls_ += node_.client.submit(std::move(call), [this](Result<api::ObjectRef> answer) {
+    on_answer(kDeleteCall, std::move(answer));
+  });
 }
 
 void PodReporter::on_answer(uint64_t token, Result<api::ObjectRef> answer) {

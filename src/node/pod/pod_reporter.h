@@ -10,12 +10,11 @@
 
 namespace coracle::node {
 
-class PodReporter final : api::Caller {
+class PodReporter final {
  public:
   PodReporter(PodContext& context, const PodInterfaces& interfaces)
       : context_(context),
         interfaces_(interfaces) {}
-  ~PodReporter() { node_.client.forget(*this); }
   PodReporter(const PodReporter&) = delete;
   PodReporter& operator=(const PodReporter&) = delete;
 
@@ -24,7 +23,7 @@ class PodReporter final : api::Caller {
   bool is_writing() const { return status_pending_ || delete_pending_; }
 
  private:
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
 
   PodContext& context_;
   const PodInterfaces& interfaces_;
@@ -42,6 +41,7 @@ class PodReporter final : api::Caller {
   std::string sent_patch_;  // the last one
   std::string done_patch_;  // the last one that was accepted, and the version that it made
   uint64_t done_version_ = 0;
+  Handle calls_;
 };
 
 }  // namespace coracle::node

@@ -14,7 +14,6 @@ PodTable::PodTable(const api::Client& client, port::Clock& clock, std::string no
 
 PodTable::~PodTable() {
   ASSERT(pods_.empty());  // Actors refer to objects that are destroyed before this one.
-  clock_.cancel_turn_end(*this);
 }
 
 PodActor* PodTable::find(std::string_view uid) const {

@@ -23,7 +23,6 @@ class StepQueue final : port::TurnEnd {
   };
 
   explicit StepQueue(port::Clock& clock) : clock_(clock) {}
-  ~StepQueue() { clock_.cancel_turn_end(*this); }
   StepQueue(const StepQueue&) = delete;
   StepQueue& operator=(const StepQueue&) = delete;
 

@@ -18,7 +18,6 @@ class LateAttempt : public Attempt, protected port::Alarm, port::TurnEnd {
         timer_(clock.timer(*this)) {
     timer_->arm(clock.now() + timeout);
   }
-  ~LateAttempt() override { clock_.cancel_turn_end(*this); }
 
  protected:
   void finish(bool ok, std::string why) {

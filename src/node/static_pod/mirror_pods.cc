@@ -92,7 +92,10 @@ void MirrorPods::on_alarm(port::Timer&) {
     std::optional<api::Call> call = next_call(name, entry);
     if (!call) continue;
     entry.token = ++last_token_;
-    client_.submit(std::move(*call), *this, entry.token);
+    calls_ += client_.submit(std::move(*call),
+                             [this, token = entry.token](Result<api::ObjectRef> answer) {
+                               on_answer(token, std::move(answer));
+                             });
   }
   std::erase_if(entries_, [this](const auto& each) {
     return !each.second.is_due && each.second.token == 0 && !source_.static_pod(each.first);

@@ -20,7 +20,7 @@ namespace coracle::node {
 std::string_view mirrored_uid(const api::Object& pod, std::string_view node);
 bool is_mirror_of_node(const api::Object& pod, std::string_view node);
 
-class MirrorPods final : api::Caller, port::Alarm {
+class MirrorPods final : port::Alarm {
  public:
   class Source {
    public:
@@ -32,7 +32,6 @@ class MirrorPods final : api::Caller, port::Alarm {
   };
 
   MirrorPods(api::Client& client, port::Clock& clock, std::string node_name, Source& source);
-  ~MirrorPods() { client_.forget(*this); }
   MirrorPods(const MirrorPods&) = delete;
   MirrorPods& operator=(const MirrorPods&) = delete;
 
@@ -51,7 +50,7 @@ class MirrorPods final : api::Caller, port::Alarm {
   };
 
   void on_alarm(port::Timer& timer) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
   std::optional<api::Call> next_call(const PodName& name, Entry& entry);
   void refuse(const PodName& name, Entry& entry, std::string_view why);
 
@@ -62,6 +61,7 @@ class MirrorPods final : api::Caller, port::Alarm {
   std::map<PodName, Entry> entries_;
   uint64_t last_token_ = 0;
   std::unique_ptr<port::Timer> timer_;
+  Handle calls_;
 };
 
 }  // namespace coracle::node

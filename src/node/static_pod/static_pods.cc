@@ -36,12 +36,7 @@ StaticPods::StaticPods(const Context& context, Options options)
   api::for_each(context_.client.state(), api::kPod, {}, [this](const api::ObjectRef& pod) {
     if (is_mirror_of_node(*pod, options_.source.node_name)) mirrors_.check(pod_name_of(*pod));
   });
-  context_.client.subscribe(*this);
-}
-
-StaticPods::~StaticPods() {
-  context_.client.unsubscribe(*this);
-  context_.clock.cancel_turn_end(*this);
+  subscription_ += context_.client.subscribe({this, &StaticPods::on_change});
 }
 
 // --- The state
@@ -113,8 +108,7 @@ void StaticPods::on_change(const api::Change& change) {
 }
 
 void StaticPods::publish(const api::Change& change) {
-  for (size_t i = 0; i < feeds_.size(); ++i)
-    feeds_[i]->on_change(change);
+  feeds_.notify(change);
 }
 
 void StaticPods::on_mirror_refused(const std::string& message) {
@@ -242,27 +236,20 @@ void StaticPods::store(const PodName& name, Instance& instance, json::Node pod) 
 
 // --- The node agent's requests
 
-void StaticPods::submit(api::Call call, api::Caller& caller, uint64_t token) {
+Handle StaticPods::submit(api::Call call, api::AnswerCallback done) {
   if (call.key.kind != &api::kPod || !is_static_uid(call.expected_uid))
-    return context_.client.submit(std::move(call), caller, token);
-  calls_.push_back({std::move(call), &caller, token});
+    return context_.client.submit(std::move(call), std::move(done));
+  calls_.push_back({std::move(call), std::move(done)});
   context_.clock.at_turn_end(*this);
+  return calls_.back().done.handle();
 }
 
-void StaticPods::forget(api::Caller& caller) {
-  context_.client.forget(caller);
-  for (LocalCall& each : calls_) {
-    if (each.caller == &caller) each.caller = nullptr;
-  }
-}
-
-// Feeds and callers may submit and forget meanwhile.
+// Callbacks may submit and cancel calls meanwhile.
 void StaticPods::on_turn_end() {
   for (size_t i = 0; i < calls_.size(); ++i) {
     const api::Call call = std::move(calls_[i].call);
     Result<api::ObjectRef> answer = execute(call);
-    if (api::Caller* caller = calls_[i].caller)
-      caller->on_answer(calls_[i].token, std::move(answer));
+    calls_[i].done.complete(std::move(answer));
   }
   calls_.clear();
   reconcile();

@@ -13,6 +13,7 @@
 
 #include "api/client.h"
 #include "base/backoff.h"
+#include "base/subscribers.h"
 #include "node/static_pod/mirror_pods.h"
 #include "node/static_pod/static_record.h"
 #include "port/clock.h"
@@ -24,7 +25,6 @@ namespace coracle::node {
 
 class StaticPods final : public api::Client,
                          api::State,
-                         api::Feed,
                          MirrorPods::Source,
                          port::FileEvents,
                          port::TurnEnd,
@@ -55,7 +55,6 @@ class StaticPods final : public api::Client,
 
   // Reads the directory, so the state is complete afterwards.
   StaticPods(const Context& context, Options options);
-  ~StaticPods();
   StaticPods(const StaticPods&) = delete;
   StaticPods& operator=(const StaticPods&) = delete;
 
@@ -63,10 +62,10 @@ class StaticPods final : public api::Client,
   std::string_view uid_behind(const api::Object& mirror) const;
 
   const api::State& state() const override { return *this; }
-  void subscribe(api::Feed& feed) override { feeds_.push_back(&feed); }
-  void unsubscribe(api::Feed& feed) override { std::erase(feeds_, &feed); }
-  void submit(api::Call call, api::Caller& caller, uint64_t token) override;
-  void forget(api::Caller& caller) override;
+  Handle subscribe(api::ChangeCallback on_change) override {
+    return feeds_.add(std::move(on_change));
+  }
+  Handle submit(api::Call call, api::AnswerCallback done) override;
   std::string_view forwarded_server() const override { return context_.client.forwarded_server(); }
 
  private:
@@ -76,8 +75,7 @@ class StaticPods final : public api::Client,
   };
   struct LocalCall {
     api::Call call;
-    api::Caller* caller;  // null once forgotten
-    uint64_t token;
+    api::AnswerCallback done;
   };
   struct Restart {  // of a Pod that has failed as a whole
     Backoff backoff{seconds(10), minutes(10)};
@@ -98,7 +96,7 @@ class StaticPods final : public api::Client,
   uint64_t version() const override { return context_.client.state().version(); }
   bool hides(const api::Object& pod) const;
 
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   api::ObjectRef static_pod(const PodName& name) const override;
   void on_mirror_refused(const std::string& message) override;
   void on_files_changed() override;
@@ -124,7 +122,7 @@ class StaticPods final : public api::Client,
   std::vector<std::string> problems_;  // of the last scan
   std::map<PodName, Instance> instances_;
   std::map<PodName, Restart> restarts_;
-  std::vector<api::Feed*> feeds_;
+  Subscribers<const api::Change&> feeds_;
   std::vector<LocalCall> calls_;
   uint64_t last_version_ = 0;
   MirrorPods mirrors_;
@@ -133,6 +131,7 @@ class StaticPods final : public api::Client,
   std::unique_ptr<port::JobQueue> job_queue_ =
       context_.queues.create("static-pods", port::Priority::kNormal);
   port::JobHandle scanning_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::node

@@ -69,11 +69,6 @@ Registration::Registration(api::Client& client,
       options_(options),
       timer_(clock.timer(*this)) {}
 
-Registration::~Registration() {
-  client_.forget(*this);
-  clock_.cancel_turn_end(*this);
-}
-
 void Registration::start(const Sources& sources) {
   sources_.emplace(sources);
   tick_due_ = lease_due_ = clock_.now();
@@ -127,7 +122,9 @@ void Registration::submit(api::CallVerb verb, api::Key key, std::string body, ui
   call.verb = verb;
   call.key = std::move(key);
   call.body = std::move(body);
-  client_.submit(std::move(call), *this, token);
+  calls_ += client_.submit(std::move(call), [this, token](Result<api::ObjectRef> answer) {
+    on_answer(token, std::move(answer));
+  });
 }
 
 void Registration::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
@@ -261,7 +258,10 @@ void Registration::patch_status(const api::Object& stored, json::Node node) {
   sent_status_ = std::move(text);
   reported_in_ = now_in;
   node_pending_ = true;
-  client_.submit(std::move(call), *this, kNodeCall);
+  calls_ +=
+      client_.submit(std::move(call), [this, token = kNodeCall](Result<api::ObjectRef> answer) {
+        on_answer(token, std::move(answer));
+      });
 }
 
 // Saves an agent's uplink the whole status, twice. A metered one leaves the times as they are.
@@ -283,7 +283,10 @@ void Registration::refresh_times(json::Node status) {
   call.subresource = api::Subresource::kStatus;
   call.body = json::write(patch);
   node_pending_ = true;
-  client_.submit(std::move(call), *this, kNodeCall);
+  calls_ +=
+      client_.submit(std::move(call), [this, token = kNodeCall](Result<api::ObjectRef> answer) {
+        on_answer(token, std::move(answer));
+      });
 }
 
 // --- The Lease

@@ -35,14 +35,13 @@ class TickListener {
   ~TickListener() = default;
 };
 
-class Registration final : api::Caller, port::Alarm, port::TurnEnd {
+class Registration final : port::Alarm, port::TurnEnd {
  public:
   Registration(api::Client& client,
                port::Clock& clock,
                port::Disk& disk,
                port::Links& links,
                const AgentOptions& options);
-  ~Registration();
   Registration(const Registration&) = delete;
   Registration& operator=(const Registration&) = delete;
 
@@ -62,7 +61,7 @@ class Registration final : api::Caller, port::Alarm, port::TurnEnd {
   void schedule();  // look again at the end of the turn: images changed, the Node was touched
 
  private:
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
   void on_turn_end() override;
   void sync_node();
@@ -96,6 +95,7 @@ class Registration final : api::Caller, port::Alarm, port::TurnEnd {
   int64_t renewed_in_ = -1;
   std::string sent_status_;  // guards against a server that stores something else than was sent
   uint64_t sent_version_ = 0;
+  Handle calls_;
 };
 
 }  // namespace coracle::node

@@ -7,13 +7,9 @@
 
 namespace coracle::nodeapi {
 
-TunnelClient::~TunnelClient() {
-  if (channel_ != nullptr) channel_->forget(*this);
-}
-
 void TunnelClient::start(http::Channel& channel) {
   channel_ = &channel;
-  channel.open_duplex(*this);
+  stream_ = channel.open_duplex(*this);
   write(std::exchange(early_, {}));
 }
 
@@ -37,7 +33,8 @@ size_t TunnelClient::backlog() const {
 
 void TunnelClient::end(std::string_view why) {
   multiplexer_.close(why);
-  if (channel_ != nullptr) std::exchange(channel_, nullptr)->forget(*this);
+  channel_ = nullptr;
+  stream_.cancel();
   listener_.on_tunnel_closed();
 }
 

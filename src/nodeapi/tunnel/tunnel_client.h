@@ -24,7 +24,6 @@ class TunnelClient final : http::DuplexEvents, streams::TunnelTransport {
   TunnelClient(port::Clock& clock, streams::TunnelDialer* dialer, Listener& listener)
       : listener_(listener),
         multiplexer_(clock, *this, dialer) {}
-  ~TunnelClient();
   TunnelClient(const TunnelClient&) = delete;
   TunnelClient& operator=(const TunnelClient&) = delete;
 
@@ -47,6 +46,7 @@ class TunnelClient final : http::DuplexEvents, streams::TunnelTransport {
   std::string early_;  // written before start()
   int status_ = 0;
   streams::Multiplexer multiplexer_;
+  Handle stream_;
 };
 
 }  // namespace coracle::nodeapi

@@ -67,13 +67,11 @@ TunnelServer::TunnelServer(http::Site& next, api::Client& client, port::Clock& c
     : next_(next),
       client_(client),
       clock_(clock) {
-  client_.subscribe(*this);
+  subscription_ += client_.subscribe({this, &TunnelServer::on_change});
 }
 
 // The HTTP server may be gone, and closing one session writes to others.
 TunnelServer::~TunnelServer() {
-  client_.unsubscribe(*this);
-  clock_.cancel_turn_end(*this);
   for (const auto& [response, session] : sessions_)
     session->is_writable = false;
 }

@@ -18,10 +18,7 @@ namespace coracle::nodeapi {
 // Like those of port/close_reasons.h, this reason for closing a stream is a code.
 inline constexpr std::string_view kNoTunnel = "the node has no connection to a server";
 
-class TunnelServer final : public http::Site,
-                           public streams::TunnelDialer,
-                           api::Feed,
-                           port::TurnEnd {
+class TunnelServer final : public http::Site, public streams::TunnelDialer, port::TurnEnd {
  public:
   TunnelServer(http::Site& next, api::Client& client, port::Clock& clock);
   ~TunnelServer();
@@ -48,7 +45,7 @@ class TunnelServer final : public http::Site,
   Result<> check_credential(const http::PeerIdentity& peer) const;
   void end(Session& session, std::string_view why);
   void remove(Session& session, std::string_view why);
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_turn_end() override;
 
   http::Site& next_;
@@ -56,6 +53,7 @@ class TunnelServer final : public http::Site,
   port::Clock& clock_;
   std::map<http::Response*, std::unique_ptr<Session>> sessions_;
   std::map<std::string, Session*, std::less<>> nodes_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::nodeapi

@@ -39,7 +39,7 @@ Error not_entitled() {
 VolumeHandler::VolumeHandler(const VolumeHost& host)
     : host_(host),
       timer_(host.node.ports.clock.timer(*this)) {
-  host_.node.client.subscribe(*this);
+  subscription_ += host_.node.client.subscribe({this, &VolumeHandler::on_change});
   api::for_each(host_.node.client.state(), api::kPersistentVolume, {},
                 [this](const api::ObjectRef& volume) {
                   on_change({api::ChangeType::kAdded, 0, {}, volume});
@@ -48,9 +48,7 @@ VolumeHandler::VolumeHandler(const VolumeHost& host)
   timer_->arm(host_.now());
 }
 
-VolumeHandler::~VolumeHandler() {
-  host_.node.client.unsubscribe(*this);
-}
+VolumeHandler::~VolumeHandler() = default;
 
 void VolumeHandler::on_request(http::Request&& request, http::Response& response) {
   if (const Result<> begun = route(request, response); !begun)

@@ -21,7 +21,7 @@ namespace coracle::nodeapi {
 class VolumeReceiver;
 class VolumeSender;
 
-class VolumeHandler final : public http::Site, api::Feed, port::Alarm {
+class VolumeHandler final : public http::Site, port::Alarm {
  public:
   explicit VolumeHandler(const VolumeHost& host);
   ~VolumeHandler();
@@ -49,7 +49,7 @@ class VolumeHandler final : public http::Site, api::Feed, port::Alarm {
   void clean_up_failed_import(const api::Object& volume);
   void find_leftovers();
   void take_leftover(const std::string& entry);
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_alarm(port::Timer& timer) override;
 
   const VolumeHost host_;
@@ -58,6 +58,7 @@ class VolumeHandler final : public http::Site, api::Feed, port::Alarm {
   bool needs_scan_ = true;
   VolumeInventory inventory_{host_};
   port::JobHandle scan_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::nodeapi

@@ -227,11 +227,11 @@ void VolumeReceiver::report(const api::Object& volume) {
   call.body = json::write(tree.root());
   call.expected_version = volume.version();
   is_reporting_ = true;
-  host_.node.client.submit(std::move(call), *this, 0);
+  calls_ += host_.node.client.submit(std::move(call), {this, &VolumeReceiver::on_answer});
 }
 
 // After a success or a conflict, the change of the volume is on its way.
-void VolumeReceiver::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void VolumeReceiver::on_answer(Result<api::ObjectRef> answer) {
   is_reporting_ = false;
   if (!answer && answer.error().code == Code::kForbidden)
     answer.error().message += "; upgrade all servers";

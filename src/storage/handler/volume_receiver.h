@@ -15,10 +15,9 @@
 
 namespace coracle::nodeapi {
 
-class VolumeReceiver final : ClaimDirectory::Listener, ReceiveListener, api::Caller {
+class VolumeReceiver final : ClaimDirectory::Listener, ReceiveListener {
  public:
   VolumeReceiver(const VolumeHost& host, std::string volume);
-  ~VolumeReceiver() { host_.node.client.forget(*this); }
   VolumeReceiver(const VolumeReceiver&) = delete;
   VolumeReceiver& operator=(const VolumeReceiver&) = delete;
 
@@ -47,7 +46,7 @@ class VolumeReceiver final : ClaimDirectory::Listener, ReceiveListener, api::Cal
   void on_received(size_t bytes, std::string_view obstacle) override;
   Result<std::string> take_uploaded() override { return upload_.take(); }
   void on_step_done(const Result<>& outcome) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(Result<api::ObjectRef> answer);
 
   const VolumeHost& host_;
   const std::string volume_;
@@ -71,6 +70,7 @@ class VolumeReceiver final : ClaimDirectory::Listener, ReceiveListener, api::Cal
   std::string obstacle_;
   std::string logged_error_;
   port::JobHandle job_;
+  Handle calls_;
 };
 
 }  // namespace coracle::nodeapi

@@ -19,7 +19,6 @@ class StoppedClock final : public port::Clock {
   Wall wall() const override { return {}; }
   std::unique_ptr<port::Timer> timer(port::Alarm&) override { return std::make_unique<Timer>(); }
   void at_turn_end(port::TurnEnd&) override {}
-  void cancel_turn_end(port::TurnEnd&) override {}
 
  private:
   class Timer final : public port::Timer {

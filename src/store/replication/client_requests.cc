@@ -37,37 +37,42 @@ ClientRequests::ClientRequests(const Replica& replica, StandingReport& report, u
       lazy_timer_(parts_.clock.timer(*this)),
       leader_known_at_(parts_.clock.now()) {}
 
-void ClientRequests::propose(Proposal proposal, Waiter& waiter) {
+Handle ClientRequests::propose(Proposal proposal, OutcomeCallback done) {
   Result<> taken;
   if (report_.is_stalled()) taken = disk_stalled();
   if (status_.has_failed()) taken = disk_failed();
   if (status_.is_removed()) taken = status_.removal();
   if (status_.is_closing()) taken = fail(Code::kUnavailable, "the store is closing");
-  if (taken) taken = proposer_.propose(std::move(proposal), waiter);
-  if (!taken) proposer_.refuse(&waiter, std::move(taken).error());
+  Handle handle = done.handle();
+  if (taken)
+    proposer_.propose(std::move(proposal), std::move(done));
+  else
+    proposer_.refuse(std::move(done), std::move(taken).error());
   status_.schedule_turn();
+  return handle;
 }
 
 // Free where nobody else can have acknowledged anything.
-bool ClientRequests::confirm(ReadWaiter& waiter, const ReadOptions& options) {
+Handle ClientRequests::confirm(Callback<Result<>> done, const ReadOptions& options) {
   const raft::Index committed = raft_.machine().log().committed();
   if (raft_.sole_voter() &&
       (status_.has_failed() || (raft_.leads() && storage_.state().applied() >= committed)))
-    return true;
-  if (bites(Tooth::kStaleRead)) return true;
+    return {};
+  if (bites(Tooth::kStaleRead)) return {};
+  Handle handle = done.handle();
   if (options.trust_leadership && raft_.stance() == Stance::kLeading) {
     if (storage_.state().delivered() >= committed || bites(Tooth::kAnswerWithoutReadIndex))
-      return true;
-    reads_.add_at(committed, waiter, parts_.clock.now(), options.deadline);
+      return {};
+    reads_.add_at(committed, std::move(done), parts_.clock.now(), options.deadline);
   } else {
     const Mono now = parts_.clock.now();
     std::optional<Mono> deadline = options.deadline;
     if (raft_.machine().leader() == raft::kNobody && now - leader_known_at_ >= kElectionMax)
       deadline = std::min(deadline.value_or(now + kShortReadWait), now + kShortReadWait);
-    reads_.add(waiter, now, deadline);
+    reads_.add(std::move(done), now, deadline);
   }
   status_.schedule_turn();
-  return false;
+  return handle;
 }
 
 void ClientRequests::propose_batch() {

@@ -12,8 +12,8 @@ class ClientRequests final : port::Alarm {
  public:
   ClientRequests(const Replica& replica, StandingReport& report, uint64_t first_read);
 
-  void propose(Proposal proposal, Waiter& waiter);
-  bool confirm(ReadWaiter& waiter, const ReadOptions& options);
+  Handle propose(Proposal proposal, OutcomeCallback done);
+  Handle confirm(Callback<Result<>> done, const ReadOptions& options);
   void propose_batch();
   void ask_reads();
   void release_reads();
@@ -21,7 +21,6 @@ class ClientRequests final : port::Alarm {
   void expire_requests(Mono now);
   void on_store_failed();
 
-  void forget(ReadWaiter& waiter) { reads_.forget(waiter); }
   void end_reads(const Error& error) { reads_.end(error); }
   void on_read_index(const raft::ReadState& read) { reads_.answered(read); }
   void on_leader_changed() { reads_.ask_again(); }

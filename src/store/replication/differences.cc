@@ -54,19 +54,19 @@ Result<> StateMachine::tell(const ViewRow* was, const ViewRow* is) {
   const api::ObjectRef before = TRY(object_in(*name.kind, was, vault_));
   const api::ObjectRef after = TRY(object_in(*name.kind, is, vault_));
   if (before && after && (before->uid() == after->uid() || bites(Tooth::kPodsKeyedByName))) {
-    notify_feeds({api::ChangeType::kModified, applied_, before, after});
+    feeds_.notify({api::ChangeType::kModified, applied_, before, after});
     return {};
   }
   if (before) {
     api::ObjectRef last = TRY(api::make_object(*name.kind, std::string(before->text()), applied_));
-    notify_feeds({api::ChangeType::kDeleted, applied_, before, std::move(last)});
+    feeds_.notify({api::ChangeType::kDeleted, applied_, before, std::move(last)});
   }
-  if (after) notify_feeds({api::ChangeType::kAdded, applied_, {}, after});
+  if (after) feeds_.notify({api::ChangeType::kAdded, applied_, {}, after});
   return {};
 }
 
 void StateMachine::begin_comparison(std::unique_ptr<Reader> old_reader, Memtable old_memtable) {
-  if (feeds_.empty()) return;
+  if (feeds_.size() == 0) return;
   comparison_ = std::make_unique<SnapshotComparison>(std::move(old_reader), std::move(old_memtable),
                                                      View(memtable_, reader_, nullptr));
 }

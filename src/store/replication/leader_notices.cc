@@ -47,7 +47,7 @@ bool LeaderNotices::tell_leader(const Word& word) {
 // its own by it.
 void LeaderNotices::hear(raft::NodeId from, const Word& word) {
   if (word.about == Word::About::kDiskFull) return followers_.on_disk_full(from);
-  if (word.about == Word::About::kNodeAlive) return desk_.tell_alive(word.name);
+  if (word.about == Word::About::kNodeAlive) return desk_.heartbeats.notify(word.name);
   if (word.about == Word::About::kNewKey) return keys_.make_key();
   const api::StoredName name = api::parse_storage_key(word.name);
   if (name.kind == nullptr) return;
@@ -75,7 +75,7 @@ void LeaderNotices::check_database() {
 void LeaderNotices::report_damaged_rows() {
   for (const std::string& key : storage_.state().take_damaged()) {
     static_cast<void>(tell_leader({Word::About::kRowDamaged, key}));
-    desk_.tell_damaged(key);
+    desk_.damaged_rows.notify(key);
   }
 }
 

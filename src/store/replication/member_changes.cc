@@ -38,40 +38,48 @@ MemberChanges::MemberChanges(const Replica& replica,
       followers_(followers),
       report_(report) {}
 
-void MemberChanges::put_member(Member member, MembershipWaiter& waiter) {
+Handle MemberChanges::put_member(Member member, Callback<Result<>> done) {
   if (member.id == raft::kNobody) member.id = raft_.roster().fresh_id();
-  ask_for_change({parts_.identity.member, 0, MemberVerb::kPut, std::move(member)}, waiter);
+  return ask_for_change({parts_.identity.member, 0, MemberVerb::kPut, std::move(member)},
+                        std::move(done));
 }
 
-void MemberChanges::promote(raft::NodeId id, MembershipWaiter& waiter) {
+Handle MemberChanges::promote(raft::NodeId id, Callback<Result<>> done) {
   MemberRequest request{parts_.identity.member, 0, MemberVerb::kPromote, {}};
   request.member.id = id;
-  ask_for_change(std::move(request), waiter);
+  return ask_for_change(std::move(request), std::move(done));
 }
 
-void MemberChanges::remove(raft::NodeId id, MembershipWaiter& waiter) {
+Handle MemberChanges::remove(raft::NodeId id, Callback<Result<>> done) {
   MemberRequest request{parts_.identity.member, 0, MemberVerb::kRemove, {}};
   request.member.id = id;
-  ask_for_change(std::move(request), waiter);
+  return ask_for_change(std::move(request), std::move(done));
 }
 
-void MemberChanges::transfer(raft::NodeId to, MembershipWaiter& waiter) {
+Handle MemberChanges::transfer(raft::NodeId to, Callback<Result<>> done) {
   status_.schedule_turn();
   const Member* member = raft_.roster().find(to);
   const raft::NodeId leader = status_.stopped() ? raft::kNobody : raft_.machine().leader();
-  if (member == nullptr) return desk_.refuse(waiter, fail(Code::kNotFound, "no such member"));
+  if (member == nullptr)
+    return desk_.refuse(std::move(done), fail(Code::kNotFound, "no such member"));
   if (member->role != MemberRole::kVoter)
-    return desk_.refuse(waiter, fail(Code::kConflict, "only a voter can become the leader"));
-  if (leader == raft::kNobody) return desk_.refuse(waiter, unavailable("there is no leader"));
+    return desk_.refuse(std::move(done),
+                        fail(Code::kConflict, "only a voter can become the leader"));
+  if (leader == raft::kNobody)
+    return desk_.refuse(std::move(done), unavailable("there is no leader"));
   // Writes would wait in vain for it.
   if (raft_.leads() && followers_.knows_who_is_there() && !followers_.hears(to))
-    return desk_.refuse(waiter, fail(Code::kConflict, join({member->name, " is unreachable"})));
-  desk_.wait_for_leader(to, waiter, parts_.clock.now());
-  if (leader == to) return desk_.leader_is(to);
-  raft_.give({.kind = raft::Input::Kind::kTransfer, .node = to});
+    return desk_.refuse(std::move(done),
+                        fail(Code::kConflict, join({member->name, " is unreachable"})));
+  Handle handle = desk_.wait_for_leader(to, std::move(done), parts_.clock.now());
+  if (leader == to)
+    desk_.leader_is(to);
+  else
+    raft_.give({.kind = raft::Input::Kind::kTransfer, .node = to});
+  return handle;
 }
 
-void MemberChanges::ask_for_change(MemberRequest request, MembershipWaiter& waiter) {
+Handle MemberChanges::ask_for_change(MemberRequest request, Callback<Result<>> done) {
   status_.schedule_turn();
   request.sequence = proposer_.fresh_origin().sequence;
   const Stance now = status_.is_closing() ? Stance::kWaiting : raft_.stance();
@@ -82,9 +90,10 @@ void MemberChanges::ask_for_change(MemberRequest request, MembershipWaiter& wait
     asked = raft_.roster().judge(request, change);
     if (asked) asked = raft_.core().give({.kind = raft::Input::Kind::kChange, .change = change});
   }
-  if (!asked) return desk_.refuse(waiter, std::move(asked).error());
-  desk_.wait(request.sequence, waiter, parts_.clock.now());
+  if (!asked) return desk_.refuse(std::move(done), std::move(asked).error());
+  Handle handle = desk_.wait(request.sequence, std::move(done), parts_.clock.now());
   if (now == Stance::kLeading) take_change(std::move(request));
+  return handle;
 }
 
 // On the leader, of any member. A new leader waits until it knows who is there.

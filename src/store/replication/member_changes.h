@@ -25,16 +25,22 @@ class MemberChanges final : public Membership {
   uint64_t cluster() const override { return parts_.identity.cluster; }
   const std::vector<Member>& members() const override { return raft_.roster().members(); }
   Standing standing() const override { return report_.standing(); }
-  void listen(StandingListener& listener) override { desk_.listen(listener); }
-  void unlisten(StandingListener& listener) override { desk_.unlisten(listener); }
-  void forget(MembershipWaiter& waiter) override { desk_.forget(waiter); }
+  Handle subscribe_to_standing(Callback<> on_change) override {
+    return desk_.standing.add(std::move(on_change));
+  }
+  Handle subscribe_to_heartbeats(Callback<std::string_view> on_heartbeat) override {
+    return desk_.heartbeats.add(std::move(on_heartbeat));
+  }
+  Handle subscribe_to_damaged_rows(Callback<const std::string&> on_damage) override {
+    return desk_.damaged_rows.add(std::move(on_damage));
+  }
 
  private:
-  void put_member(Member member, MembershipWaiter& waiter) override;
-  void promote(raft::NodeId id, MembershipWaiter& waiter) override;
-  void remove(raft::NodeId id, MembershipWaiter& waiter) override;
-  void transfer(raft::NodeId to, MembershipWaiter& waiter) override;
-  void ask_for_change(MemberRequest request, MembershipWaiter& waiter);
+  Handle put_member(Member member, Callback<Result<>> done) override;
+  Handle promote(raft::NodeId id, Callback<Result<>> done) override;
+  Handle remove(raft::NodeId id, Callback<Result<>> done) override;
+  Handle transfer(raft::NodeId to, Callback<Result<>> done) override;
+  Handle ask_for_change(MemberRequest request, Callback<Result<>> done);
   Result<> check_quorum_stays(const MemberRequest& request, bool has_heir) const;
   Result<> propose_change(const MemberRequest& request);
   Result<> apply_request(const raft::ConfChange& change, const MemberRequest& request);

@@ -20,30 +20,24 @@ Error too_late(bool transfer) {
 
 }  // namespace
 
-void MemberDesk::wait(uint64_t sequence, MembershipWaiter& waiter, Mono now) {
-  waiting_[sequence] = {&waiter, raft::kNobody, now};
+Handle MemberDesk::wait(uint64_t sequence, Callback<Result<>> done, Mono now) {
+  return (waiting_[sequence] = {std::move(done), raft::kNobody, now}).done.handle();
 }
 
-void MemberDesk::wait_for_leader(raft::NodeId leader, MembershipWaiter& waiter, Mono now) {
-  waiting_[next_transfer_--] = {&waiter, leader, now};
-}
-
-void MemberDesk::forget(MembershipWaiter& waiter) {
-  std::erase_if(waiting_, [&](const auto& one) { return one.second.waiter == &waiter; });
-  for (Answer& answer : answers_) {
-    if (answer.waiter == &waiter) answer.waiter = nullptr;
-  }
+Handle MemberDesk::wait_for_leader(raft::NodeId leader, Callback<Result<>> done, Mono now) {
+  return (waiting_[next_transfer_--] = {std::move(done), leader, now}).done.handle();
 }
 
 void MemberDesk::answer(uint64_t sequence, Result<> outcome) {
   const auto found = waiting_.find(sequence);
   if (found == waiting_.end()) return;
-  answers_.push_back({found->second.waiter, std::move(outcome)});
+  answers_.push_back({std::move(found->second.done), std::move(outcome)});
   waiting_.erase(found);
 }
 
-void MemberDesk::refuse(MembershipWaiter& waiter, Error error) {
-  answers_.push_back({&waiter, std::move(error)});
+Handle MemberDesk::refuse(Callback<Result<>> done, Error error) {
+  answers_.push_back({std::move(done), std::move(error)});
+  return answers_.back().done.handle();
 }
 
 void MemberDesk::leader_is(raft::NodeId leader) {
@@ -70,37 +64,9 @@ void MemberDesk::end(const Error& error) {
 }
 
 void MemberDesk::deliver() {
-  for (size_t i = 0; i < answers_.size(); ++i) {
-    MembershipWaiter* waiter = std::exchange(answers_[i].waiter, nullptr);
-    Result<> outcome = std::move(answers_[i].outcome);
-    if (waiter != nullptr) waiter->on_membership(std::move(outcome));
-  }
+  for (size_t i = 0; i < answers_.size(); ++i)
+    answers_[i].done.complete(std::move(answers_[i].outcome));
   answers_.clear();
-}
-
-void MemberDesk::unlisten(StandingListener& listener) {
-  for (StandingListener*& one : listeners_) {
-    if (one == &listener) one = nullptr;
-  }
-}
-
-void MemberDesk::tell_listeners() {
-  for (size_t i = 0; i < listeners_.size(); ++i) {
-    if (listeners_[i] != nullptr) listeners_[i]->on_standing();
-  }
-  std::erase(listeners_, nullptr);
-}
-
-void MemberDesk::tell_alive(std::string_view node) {
-  for (size_t i = 0; i < listeners_.size(); ++i) {
-    if (listeners_[i] != nullptr) listeners_[i]->on_node_alive(node);
-  }
-}
-
-void MemberDesk::tell_damaged(const std::string& key) {
-  for (size_t i = 0; i < listeners_.size(); ++i) {
-    if (listeners_[i] != nullptr) listeners_[i]->on_row_damaged(key);
-  }
 }
 
 }  // namespace coracle::store

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/subscribers.h"
 #include "base/time.h"
 #include "store/replication/membership.h"
 #include "store/replication/roster.h"
@@ -15,39 +16,35 @@ namespace coracle::store {
 class MemberDesk {
  public:
   // A request goes into the log under its sequence number.
-  void wait(uint64_t sequence, MembershipWaiter& waiter, Mono now);
-  void wait_for_leader(raft::NodeId leader, MembershipWaiter& waiter, Mono now);
-  void forget(MembershipWaiter& waiter);
+  Handle wait(uint64_t sequence, Callback<Result<>> done, Mono now);
+  Handle wait_for_leader(raft::NodeId leader, Callback<Result<>> done, Mono now);
 
   // Outcomes are kept until they are delivered: waiters may ask again from inside.
   void answer(uint64_t sequence, Result<> outcome);
-  void refuse(MembershipWaiter& waiter, Error error);
+  Handle refuse(Callback<Result<>> done, Error error);
   void leader_is(raft::NodeId leader);
   void expire(Mono now);
   void end(const Error& error);
   bool has_answers() const { return !answers_.empty(); }
   void deliver();
 
-  void listen(StandingListener& listener) { listeners_.push_back(&listener); }
-  void unlisten(StandingListener& listener);
-  void tell_listeners();
-  void tell_alive(std::string_view node);
-  void tell_damaged(const std::string& key);
+  Subscribers<> standing;
+  Subscribers<std::string_view> heartbeats;
+  Subscribers<const std::string&> damaged_rows;
 
  private:
   struct Waiting {
-    MembershipWaiter* waiter = nullptr;
+    Callback<Result<>> done;
     raft::NodeId leader = raft::kNobody;  // a transfer: waits for it to lead
     Mono since;
   };
   struct Answer {
-    MembershipWaiter* waiter = nullptr;
+    Callback<Result<>> done;
     Result<> outcome;
   };
   std::map<uint64_t, Waiting> waiting_;  // transfers from the top of the numbers
   uint64_t next_transfer_ = UINT64_MAX;
   std::vector<Answer> answers_;
-  std::vector<StandingListener*> listeners_;
 };
 
 }  // namespace coracle::store

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/callback.h"
 #include "base/result.h"
 #include "raft/message.h"
 
@@ -45,43 +46,29 @@ struct Standing {
   std::vector<Lag> members;  // only where it leads
 };
 
-class MembershipWaiter {
- public:
-  // Exactly once. kUnavailable: no leader or a change is under way (retry); kNotFound; kConflict:
-  // the id or name is taken, or it is the last voter; kTimeout: outcome unknown.
-  virtual void on_membership(Result<> outcome) = 0;
-
- protected:
-  ~MembershipWaiter() = default;
-};
-
-class StandingListener {
- public:
-  virtual void on_standing() = 0;                  // leader, leading, term or the members changed
-  virtual void on_node_alive(std::string_view) {}  // only where it leads: Store::vouch
-  // A row of this member was lost, by its storage key. The leader writes it again if it has it.
-  virtual void on_row_damaged(const std::string&) {}
-
- protected:
-  ~StandingListener() = default;
-};
-
 class Membership {
  public:
   virtual uint64_t cluster() const = 0;  // id of the cluster, made at its first start
   virtual const std::vector<Member>& members() const = 0;
   virtual Standing standing() const = 0;
-  virtual void listen(StandingListener& listener) = 0;
-  virtual void unlisten(StandingListener& listener) = 0;
+  // The leader, `leading`, the term or the members have changed.
+  virtual Handle subscribe_to_standing(Callback<> on_change) = 0;
+  // Store::vouch() was called for this node on any member. Only the leader is notified.
+  virtual Handle subscribe_to_heartbeats(Callback<std::string_view> on_heartbeat) = 0;
+  // A row of this member was lost, by its storage key. The leader writes it again if it has it.
+  virtual Handle subscribe_to_damaged_rows(Callback<const std::string&> on_damage) = 0;
+
+  // The errors of the following changes are kUnavailable (there is no leader, or another change is
+  // under way), kNotFound, kConflict (the ID or name is taken, or it is the last voter) and
+  // kTimeout (the outcome is unknown). A cancelled change goes on.
 
   // Adds a learner with a fresh id (0) or replaces addresses of a known one. The fresh id is found
   // by name in members() once the outcome is good. kConflict: somebody else was faster, or the name
   // is taken.
-  virtual void put_member(Member member, MembershipWaiter& waiter) = 0;
-  virtual void promote(raft::NodeId id, MembershipWaiter& waiter) = 0;
-  virtual void remove(raft::NodeId id, MembershipWaiter& waiter) = 0;
-  virtual void transfer(raft::NodeId to, MembershipWaiter& waiter) = 0;
-  virtual void forget(MembershipWaiter& waiter) = 0;
+  virtual Handle put_member(Member member, Callback<Result<>> done) = 0;
+  virtual Handle promote(raft::NodeId id, Callback<Result<>> done) = 0;
+  virtual Handle remove(raft::NodeId id, Callback<Result<>> done) = 0;
+  virtual Handle transfer(raft::NodeId to, Callback<Result<>> done) = 0;
 
  protected:
   ~Membership() = default;

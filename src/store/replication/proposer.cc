@@ -55,16 +55,15 @@ Error unknown_outcome() {
 
 }  // namespace
 
-Result<> Proposer::propose(Proposal proposal, Waiter& waiter) {
+void Proposer::propose(Proposal proposal, OutcomeCallback done) {
   if (queue_.full()) {
     Error error = fail(Code::kTooManyRequests, "too many pending writes");
     error.retry_after_s = 1;
-    return error;
+    return refuse(std::move(done), std::move(error));
   }
   const bool lazy =
       proposal.background || is_lazy(*proposal.kind, proposal.ns, proposal.name, proposal.text);
-  queue_.push({std::move(proposal), {}, &waiter, parts_.clock.now(), lazy});
-  return {};
+  queue_.push({std::move(proposal), {}, std::move(done), parts_.clock.now(), lazy});
 }
 
 void Proposer::take_foreign(raft::Payload payload) {
@@ -82,7 +81,7 @@ void Proposer::take_foreign(raft::Payload payload) {
   std::string text(has_heartbeats(*name.kind) ? mutation->text : "");  // it may be packed
   if (!parts_.state.vault().open(mutation->key, text)) return;
   const bool lazy = conditions.background || is_lazy(*name.kind, name.ns, name.name, text);
-  queue_.push({std::move(conditions), std::move(payload), nullptr, parts_.clock.now(), lazy});
+  queue_.push({std::move(conditions), std::move(payload), {}, parts_.clock.now(), lazy});
 }
 
 bool Proposer::is_lazy(const api::Kind& kind,
@@ -94,30 +93,14 @@ bool Proposer::is_lazy(const api::Kind& kind,
   return before && *before && is_heartbeat(**before, text);
 }
 
-void Proposer::forget(Waiter& waiter) {
-  queue_.forget(waiter);
-  turns_.forget(waiter);
-  for (auto& [refused, error] : refusals_) {
-    if (refused == &waiter) refused = nullptr;
-  }
-  for (auto& [sequence, sent] : sent_) {
-    if (sent.waiter == &waiter) sent.waiter = nullptr;
-  }
-  for (Deferred& deferred : deferred_) {
-    if (deferred.waiter == &waiter) deferred.waiter = nullptr;
-  }
+void Proposer::refuse(OutcomeCallback done, Error error) {
+  if (done.is_pending()) refusals_.emplace_back(std::move(done), std::move(error));
 }
 
-void Proposer::refuse(Waiter* waiter, Error error) {
-  if (waiter != nullptr) refusals_.emplace_back(waiter, std::move(error));
-}
-
-// A waiter may propose or forget from inside its outcome.
+// A callback may propose or cancel.
 void Proposer::deliver_refusals() {
   for (size_t i = 0; i < refusals_.size(); ++i) {
-    Waiter* waiter = std::exchange(refusals_[i].first, nullptr);
-    Error error = std::move(refusals_[i].second);
-    if (waiter != nullptr) waiter->on_outcome(std::move(error));
+    refusals_[i].first.complete(std::move(refusals_[i].second));
   }
   refusals_.clear();
 }
@@ -172,7 +155,7 @@ std::vector<raft::Payload> Proposer::form(Stance stance,
       }
       admitted = Admitted{raft::Payload(Refusal{next_, std::move(admitted).error()}.encode()), {}};
     }
-    sent_[next_.sequence++] = {pending.waiter, std::move(admitted->object), term,
+    sent_[next_.sequence++] = {std::move(pending.done), std::move(admitted->object), term,
                                parts_.clock.now(), pending.proposal.deadline};
     batch.push_back(std::move(admitted->payload));
   }
@@ -189,18 +172,18 @@ bool Proposer::waits_for_turn(Pending& pending) {
 }
 
 // The proposer must be able to see what it was refused for.
-void Proposer::refuse_in_time(const Pending& pending, Error error) {
+void Proposer::refuse_in_time(Pending& pending, Error error) {
   const Proposal& proposal = pending.proposal;
   const auto planned = planned_.find(api::storage_key(*proposal.kind, proposal.ns, proposal.name));
   raft::Index cause = planned == planned_.end() ? 0 : planned->second.index;
   if (!quorum_needed_) cause = std::max(cause, ledger_.conflict(proposal.claims));
-  if (cause <= parts_.state.applied()) return refuse(pending.waiter, std::move(error));
-  deferred_.push_back({cause, pending.waiter, std::move(error)});
+  if (cause <= parts_.state.applied()) return refuse(std::move(pending.done), std::move(error));
+  deferred_.push_back({cause, std::move(pending.done), std::move(error)});
 }
 
 void Proposer::release_deferred(raft::Index applied) {
   for (; !deferred_.empty() && deferred_.front().index <= applied; deferred_.pop_front())
-    refuse(deferred_.front().waiter, std::move(deferred_.front().error));
+    refuse(std::move(deferred_.front().done), std::move(deferred_.front().error));
 }
 
 size_t Proposer::entry_bytes_max() const {
@@ -326,20 +309,17 @@ api::ObjectRef Proposer::object_for(const Origin& origin) const {
   return sent == sent_.end() ? api::ObjectRef() : sent->second.object;
 }
 
-Waiter* Proposer::take_sent(const Origin& origin) {
-  if (origin.member != next_.member) return nullptr;
+OutcomeCallback Proposer::take_sent(const Origin& origin) {
+  if (origin.member != next_.member) return {};
   const auto sent = sent_.find(origin.sequence);
-  if (sent == sent_.end()) return nullptr;
-  Waiter* waiter = sent->second.waiter;
-  sent_.erase(sent);
-  return waiter;
+  if (sent == sent_.end()) return {};
+  return std::move(sent_.extract(sent).mapped().done);
 }
 
 void Proposer::applied(const Mutation& mutation, raft::Index index, Result<api::Change> outcome) {
   const auto planned = planned_.find(mutation.key);
   if (planned != planned_.end() && planned->second.index <= index) planned_.erase(planned);
-  Waiter* waiter = take_sent(mutation.origin);
-  if (waiter != nullptr) waiter->on_outcome(std::move(outcome));
+  take_sent(mutation.origin).complete(std::move(outcome));
   release_deferred(index);
 }
 
@@ -350,21 +330,22 @@ void Proposer::refused(Refusal refusal) {
 void Proposer::lost_leadership() {
   planned_.clear();
   for (Deferred& deferred : std::exchange(deferred_, {}))
-    refuse(deferred.waiter, unavailable("the leader changed before the write was proposed", 1));
+    refuse(std::move(deferred.done),
+           unavailable("the leader changed before the write was proposed", 1));
   parts_.state.forget_lookups();
   turns_.end_all(queue_);
   const auto needs_leadership = [](const Pending& pending) {
     return pending.foreign.size() > 0 || pending.proposal.for_leader;
   };
-  for (const Pending& pending : queue_.take_if(needs_leadership))
-    refuse(pending.waiter, not_leader_error());
+  for (Pending& pending : queue_.take_if(needs_leadership))
+    refuse(std::move(pending.done), not_leader_error());
 }
 
 void Proposer::new_term_applied(raft::Term term) {
   for (auto sent = sent_.begin(); sent != sent_.end();) {
     const auto next = std::next(sent);
     if (sent->second.term < term) {
-      refuse(sent->second.waiter, unknown_outcome());
+      refuse(std::move(sent->second.done), unknown_outcome());
       sent_.erase(sent);
     }
     sent = next;
@@ -394,7 +375,7 @@ void Proposer::not_proposed() {
   while (!undo_.empty())
     undo_last();
   for (auto sent = sent_.lower_bound(formed_from_); sent != sent_.end(); sent = sent_.erase(sent))
-    refuse(sent->second.waiter, unavailable("too many writes are uncommitted", 1));
+    refuse(std::move(sent->second.done), unavailable("too many writes are uncommitted", 1));
 }
 
 void Proposer::expire(Mono now, Stance stance) {
@@ -405,8 +386,8 @@ void Proposer::expire(Mono now, Stance stance) {
     return pending.arrived + (leaderless ? kLeaderWait : kOutcomeWait) <= now ||
            (deadline && *deadline <= now);
   };
-  for (const Pending& pending : queue_.take_if(overdue)) {
-    refuse(pending.waiter,
+  for (Pending& pending : queue_.take_if(overdue)) {
+    refuse(std::move(pending.done),
            unavailable(leaderless ? "there is no leader: no quorum of the servers is reachable"
                                   : "the disk is too slow: the write was not attempted",
                        1));
@@ -415,7 +396,7 @@ void Proposer::expire(Mono now, Stance stance) {
   for (auto sent = sent_.begin(); sent != sent_.end();) {
     const auto next = std::next(sent);
     if (sent->second.at + wait <= now || (sent->second.deadline && *sent->second.deadline <= now)) {
-      refuse(sent->second.waiter,
+      refuse(std::move(sent->second.done),
              fail(Code::kTimeout, "no quorum: it is unknown whether the write was stored"));
       sent_.erase(sent);
     }
@@ -426,11 +407,11 @@ void Proposer::expire(Mono now, Stance stance) {
 void Proposer::end(const Error& queued, const Error& sent) {
   turns_.end_all(queue_);
   while (!queue_.empty())
-    refuse(queue_.pop().waiter, Error(queued));
+    refuse(queue_.pop().done, Error(queued));
   for (Deferred& deferred : std::exchange(deferred_, {}))
-    refuse(deferred.waiter, std::move(deferred.error));
+    refuse(std::move(deferred.done), std::move(deferred.error));
   for (auto& [sequence, one] : sent_)
-    refuse(one.waiter, Error(sent));
+    refuse(std::move(one.done), Error(sent));
   sent_.clear();
 }
 

@@ -39,11 +39,9 @@ class Proposer {
   };
   Proposer(const Parts& parts, Origin first) : parts_(parts), next_(first) {}
 
-  // The only error is a refusal: the caller delivers it.
-  Result<> propose(Proposal proposal, Waiter& waiter);
+  void propose(Proposal proposal, OutcomeCallback done);
   void take_foreign(raft::Payload mutation);
-  void forget(Waiter& waiter);
-  void refuse(Waiter* waiter, Error error);
+  void refuse(OutcomeCallback done, Error error);
   bool has_refusals() const { return !refusals_.empty(); }
   void deliver_refusals();
 
@@ -79,7 +77,7 @@ class Proposer {
 
  private:
   struct Sent {
-    Waiter* waiter = nullptr;
+    OutcomeCallback done;
     api::ObjectRef object;
     raft::Term term = 0;
     Mono at;
@@ -97,14 +95,14 @@ class Proposer {
   // A refusal because of an entry that is not applied yet: told when that is sure.
   struct Deferred {
     raft::Index index = 0;
-    Waiter* waiter = nullptr;
+    OutcomeCallback done;
     Error error;
   };
   bool is_lazy(const api::Kind& kind,
                std::string_view ns,
                std::string_view name,
                std::string_view text) const;
-  void refuse_in_time(const Pending& pending, Error error);
+  void refuse_in_time(Pending& pending, Error error);
   bool waits_for_turn(Pending& pending);
   bool has_room(const Pending& pending, Stance stance) const;
   size_t entry_bytes_max() const;  // An entry must fit into one segment of the log.
@@ -113,7 +111,7 @@ class Proposer {
   Result<> check_expectation(const Mutation& mutation, raft::Index index);
   Result<Admitted> admit(Proposal& proposal, Stance stance, raft::EntryId entry);
   raft::Payload admit_foreign(const Pending& pending, raft::Index index);
-  Waiter* take_sent(const Origin& origin);
+  OutcomeCallback take_sent(const Origin& origin);
   void undo_last();
 
   Parts parts_;
@@ -123,7 +121,7 @@ class Proposer {
   KeyTurns turns_;
   uint64_t formed_from_ = 0;  // sequence of the first one formed last
   ProposalQueue queue_;
-  std::vector<std::pair<Waiter*, Error>> refusals_;
+  std::vector<std::pair<OutcomeCallback, Error>> refusals_;
   std::deque<Deferred> deferred_;  // by index
   std::map<uint64_t, Sent> sent_;  // by sequence
   std::map<std::string, Planned, std::less<>> planned_;

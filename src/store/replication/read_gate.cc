@@ -2,6 +2,7 @@
 #include "store/replication/read_gate.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "store/unavailable.h"
@@ -15,31 +16,19 @@ constexpr Duration kAskAgain = milliseconds(1000);
 
 }  // namespace
 
-void ReadGate::add(ReadWaiter& waiter, Mono now, std::optional<Mono> deadline) {
-  fresh_.push_back({&waiter, now, deadline});
+void ReadGate::add(Callback<Result<>> done, Mono now, std::optional<Mono> deadline) {
+  fresh_.push_back({std::move(done), now, deadline});
   readers_++;
 }
 
 void ReadGate::add_at(raft::Index index,
-                      ReadWaiter& waiter,
+                      Callback<Result<>> done,
                       Mono now,
                       std::optional<Mono> deadline) {
   const bool shared = !rounds_.empty() && rounds_.back().answered && rounds_.back().index == index;
   if (!shared) rounds_.push_back({0, index, true, now, {}});
-  rounds_.back().readers.push_back({&waiter, now, deadline});
+  rounds_.back().readers.push_back({std::move(done), now, deadline});
   readers_++;
-}
-
-void ReadGate::forget(ReadWaiter& waiter) {
-  const auto drop = [&waiter](std::vector<Waiting>& readers) {
-    for (Waiting& reader : readers) {
-      if (reader.waiter == &waiter) reader.waiter = nullptr;
-    }
-  };
-  drop(fresh_);
-  drop(delivering_);
-  for (Round& round : rounds_)
-    drop(round.readers);
 }
 
 std::optional<uint64_t> ReadGate::ask(Mono now) {
@@ -51,7 +40,7 @@ std::optional<uint64_t> ReadGate::ask(Mono now) {
 void ReadGate::ask_again() {
   for (Round& round : rounds_) {
     if (round.answered) continue;
-    fresh_.insert(fresh_.end(), round.readers.begin(), round.readers.end());
+    std::ranges::move(round.readers, std::back_inserter(fresh_));
     round.readers.clear();
   }
   std::erase_if(rounds_, [](const Round& round) { return round.readers.empty(); });
@@ -68,13 +57,8 @@ void ReadGate::answered(const raft::ReadState& state) {
 
 void ReadGate::finish(Round round, const std::optional<Error>& error) {
   readers_ -= round.readers.size();
-  delivering_ = std::move(round.readers);
-  for (size_t i = 0; i < delivering_.size(); ++i) {
-    ReadWaiter* waiter = std::exchange(delivering_[i].waiter, nullptr);
-    if (waiter == nullptr) continue;
-    waiter->on_confirmed(error ? Result<>(Error(*error)) : Result<>());
-  }
-  delivering_.clear();
+  for (Waiting& reader : round.readers)
+    reader.done.complete(error ? Result<>(Error(*error)) : Result<>());
 }
 
 void ReadGate::applied(raft::Index index) {
@@ -106,7 +90,9 @@ void ReadGate::fail_overdue(Mono now, bool answered, const Error& error) {
   };
   Round late;
   const auto split = [&](std::vector<Waiting>& readers) {
-    std::ranges::copy_if(readers, std::back_inserter(late.readers), overdue);
+    for (Waiting& reader : readers) {
+      if (overdue(reader)) late.readers.push_back(std::move(reader));
+    }
     std::erase_if(readers, overdue);
   };
   if (!answered) split(fresh_);
@@ -121,7 +107,7 @@ void ReadGate::end(const Error& error) {
   Round all;
   all.readers = std::exchange(fresh_, {});
   for (Round& round : std::exchange(rounds_, {}))
-    all.readers.insert(all.readers.end(), round.readers.begin(), round.readers.end());
+    std::ranges::move(round.readers, std::back_inserter(all.readers));
   if (!all.readers.empty()) finish(std::move(all), error);
 }
 

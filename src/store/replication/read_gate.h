@@ -20,10 +20,9 @@ class ReadGate {
   explicit ReadGate(uint64_t first_request) : first_(first_request), next_(first_request) {}
 
   bool full() const { return readers_ >= kReadersMax; }
-  void add(ReadWaiter& waiter, Mono now, std::optional<Mono> deadline = {});
+  void add(Callback<Result<>> done, Mono now, std::optional<Mono> deadline = {});
   // Without a question: the reader only waits until `index` is applied.
-  void add_at(raft::Index index, ReadWaiter& waiter, Mono now, std::optional<Mono> deadline);
-  void forget(ReadWaiter& waiter);
+  void add_at(raft::Index index, Callback<Result<>> done, Mono now, std::optional<Mono> deadline);
   // The number of the question to ask now, if there is one.
   std::optional<uint64_t> ask(Mono now);
   void ask_again();  // of a new leader, or because the answer may have got lost
@@ -37,7 +36,7 @@ class ReadGate {
 
  private:
   struct Waiting {
-    ReadWaiter* waiter = nullptr;
+    Callback<Result<>> done;
     Mono since;
     std::optional<Mono> deadline;
   };
@@ -56,7 +55,6 @@ class ReadGate {
   size_t readers_ = 0;
   std::vector<Waiting> fresh_;
   std::deque<Round> rounds_;
-  std::vector<Waiting> delivering_;
 };
 
 }  // namespace coracle::store

@@ -51,7 +51,7 @@ void StandingReport::tell_standing() {
   told_ = now;
   reported_superseded_by_ = status_.superseded_by();
   members_changed_ = false;
-  desk_.tell_listeners();
+  desk_.standing.notify();
 }
 
 }  // namespace coracle::store

@@ -25,7 +25,6 @@ TunnelStream::TunnelStream(Multiplexer& multiplexer, uint32_t id, port::Endpoint
 TunnelStream::~TunnelStream() {
   if (finishing_ && queued() > 0) leave_rest_to_multiplexer();
   close(port::kClosedByPeer);
-  clock_.cancel_turn_end(*this);
 }
 
 // Owners count on a kernel that goes on sending after they have closed a socket.

@@ -26,16 +26,13 @@ bool is_over(const api::UpdateOrder& order) {
 }  // namespace
 
 // Alternates between storing the report and taking a step, while the node has an update.
-class Updater::Session final : api::Caller, port::Alarm {
+class Updater::Session final : port::Alarm {
  public:
   explicit Session(Updater& owner) : owner_(owner), clock_(owner.ports_.clock) {
     progress_.boot_id = owner.options_.boot_id;
     progress_.install_retries = kInterruptedInstallRetries;
   }
-  ~Session() {
-    owner_.client_.forget(*this);
-    runner_->interrupt();
-  }
+  ~Session() { runner_->interrupt(); }
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
@@ -49,7 +46,7 @@ class Updater::Session final : api::Caller, port::Alarm {
   bool store_report(const api::Object& node);
   bool delays_reboot();
   void on_step_done(UpdateProgress& progress, UpdateWait wait);
-  void on_answer(uint64_t version, Result<api::ObjectRef> answer) override;
+  void on_answer(uint64_t version, Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
 
   Updater& owner_;
@@ -75,6 +72,7 @@ class Updater::Session final : api::Caller, port::Alarm {
   PullRole role_ = PullRole::kNone;
   Mono shared_until_;
   std::shared_ptr<const void> bundle_in_use_ = std::make_shared<bool>();
+  Handle calls_;
 };
 
 // One step on the real device. It has copies of all that run() needs.
@@ -209,8 +207,11 @@ bool Updater::Session::store_report(const api::Object& node) {
   if (is_confirmed_ && text == stored) return true;
   if (write_timer_->armed() && node.version() == refused_version_) return false;
   is_writing_ = true;
-  owner_.client_.submit(api::update_annotation_call(node, api::kUpdateReportAnnotation, text),
-                        *this, node.version());
+  calls_ +=
+      owner_.client_.submit(api::update_annotation_call(node, api::kUpdateReportAnnotation, text),
+                            [this, token = node.version()](Result<api::ObjectRef> answer) {
+                              on_answer(token, std::move(answer));
+                            });
   return false;
 }
 
@@ -291,14 +292,11 @@ Updater::Updater(api::Client& client,
       images_(images),
       options_(std::move(options)) {
   if (ports_.disk.stat(options_.directory)) session_ = std::make_unique<Session>(*this);
-  client_.subscribe(*this);
+  subscription_ += client_.subscribe({this, &Updater::on_change});
   ports_.clock.at_turn_end(*this);
 }
 
-Updater::~Updater() {
-  client_.unsubscribe(*this);
-  ports_.clock.cancel_turn_end(*this);
-}
+Updater::~Updater() = default;
 
 bool Updater::share(std::string_view digest, SharedBundle& out) {
   return session_ && session_->share(digest, out);

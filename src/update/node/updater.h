@@ -22,7 +22,7 @@ struct UpdateOptions {
   std::string search_path;  // $PATH
 };
 
-class Updater final : api::Feed, port::TurnEnd {
+class Updater final : port::TurnEnd {
  public:
   // It looks for a leftover bundle, so it blocks.
   Updater(api::Client& client,
@@ -41,7 +41,7 @@ class Updater final : api::Feed, port::TurnEnd {
   class Session;
   class StepJob;
 
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_turn_end() override;
 
   api::Client& client_;
@@ -51,6 +51,7 @@ class Updater final : api::Feed, port::TurnEnd {
   const UpdateOptions options_;
   PeerDirectory* peers_ = nullptr;
   std::unique_ptr<Session> session_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::node

@@ -85,10 +85,6 @@ SimulatedAgent::SimulatedAgent(port_linux::Machine& machine,
   identity_.own.key_pem = pki::make_key(machine.random()).value();
 }
 
-SimulatedAgent::~SimulatedAgent() {
-  client_.forget(*this);
-}
-
 void SimulatedAgent::request_join() {
   const pki::JoinToken token = pki::parse_join_token(options_.token).value();
   const std::string public_key =
@@ -113,8 +109,8 @@ Result<> SimulatedAgent::connect(std::string_view join_answer) {
   http::TlsClientOptions tls = cluster::api_server_tls(identity_.authority_pem, identity_.own);
   tls.http2 = true;
   client_.use_tls(TRY(http::make_tls_client(tls, machine_.random())));
-  client_.subscribe(*this);
-  peers_.subscribe(*this);
+  subscription_ += client_.subscribe({this, &SimulatedAgent::on_change});
+  subscription_ += peers_.subscribe({this, &SimulatedAgent::on_change});
   client_.start(*this);
   return {};
 }
@@ -151,7 +147,9 @@ void SimulatedAgent::sync_node() {
     return;
   }
   is_node_pending_ = true;
-  client_.submit(std::move(call), *this, kNode);
+  calls_ += client_.submit(std::move(call), [this, token = kNode](Result<api::ObjectRef> answer) {
+    on_answer(token, std::move(answer));
+  });
 }
 
 void SimulatedAgent::renew_lease() {
@@ -166,7 +164,9 @@ void SimulatedAgent::renew_lease() {
               name_, R"("},"spec":{"leaseDurationSeconds":3600,"holderIdentity":")", name_,
               R"(","renewTime":")", rfc3339_micro(machine_.clock().wall()), "\"}}"});
   }
-  client_.submit(std::move(call), *this, kLease);
+  calls_ += client_.submit(std::move(call), [this, token = kLease](Result<api::ObjectRef> answer) {
+    on_answer(token, std::move(answer));
+  });
 }
 
 void SimulatedAgent::on_answer(uint64_t step, Result<api::ObjectRef> answer) {

@@ -26,7 +26,7 @@ struct HerdOptions {
   std::optional<Cidr> addresses;  // of this host, one for each agent; otherwise they share one
 };
 
-class SimulatedAgent final : api::Caller, api::Feed, port::Alarm, client::RemoteListener {
+class SimulatedAgent final : port::Alarm, client::RemoteListener {
  public:
   class Listener {
    public:
@@ -41,7 +41,6 @@ class SimulatedAgent final : api::Caller, api::Feed, port::Alarm, client::Remote
                  const HerdOptions& options,
                  size_t number,
                  Listener& listener);
-  ~SimulatedAgent();
 
   void request_join();
   void refresh_times();  // as all agents do on each half hour
@@ -55,9 +54,9 @@ class SimulatedAgent final : api::Caller, api::Feed, port::Alarm, client::Remote
   void on_complete() override;
   void on_connection(bool is_up) override;
   void on_servers(const std::vector<port::Endpoint>&) override {}
-  void on_answer(uint64_t step, Result<api::ObjectRef> answer) override;
+  void on_answer(uint64_t step, Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void check_mark();
 
   port_linux::Machine& machine_;
@@ -80,6 +79,8 @@ class SimulatedAgent final : api::Caller, api::Feed, port::Alarm, client::Remote
   bool is_registered_ = false;
   bool is_status_due_ = true;
   bool is_renewal_due_ = true;
+  Handle calls_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::bench

@@ -22,12 +22,7 @@ SimulatedPods::SimulatedPods(api::Client& client,
       node_(std::move(node)),
       events_(client, clock, random, {"kubelet", node_}),
       timer_(clock.timer(*this)) {
-  client_.subscribe(*this);
-}
-
-SimulatedPods::~SimulatedPods() {
-  client_.unsubscribe(*this);
-  client_.forget(*this);
+  subscription_ += client_.subscribe({this, &SimulatedPods::on_change});
 }
 
 void SimulatedPods::on_change(const api::Change& change) {
@@ -35,7 +30,7 @@ void SimulatedPods::on_change(const api::Change& change) {
   if (matters && !timer_->armed()) timer_->arm(clock_.now() + kStepTime);
 }
 
-void SimulatedPods::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void SimulatedPods::on_answer(Result<api::ObjectRef> answer) {
   --pending_;
   timer_->arm(clock_.now() + (answer ? kStepTime : seconds(1)));
 }
@@ -52,7 +47,7 @@ void SimulatedPods::on_alarm(port::Timer&) {
 
 void SimulatedPods::submit(api::Call call) {
   ++pending_;
-  client_.submit(std::move(call), *this, 0);
+  calls_ += client_.submit(std::move(call), {this, &SimulatedPods::on_answer});
 }
 
 void SimulatedPods::sync(const api::Object& object, json::Node node) {

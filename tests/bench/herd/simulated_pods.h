@@ -11,14 +11,13 @@
 
 namespace coracle::bench {
 
-class SimulatedPods final : api::Feed, api::Caller, port::Alarm {
+class SimulatedPods final : port::Alarm {
  public:
   SimulatedPods(api::Client& client, port::Clock& clock, port::Random& random, std::string node);
-  ~SimulatedPods();
 
  private:
-  void on_change(const api::Change& change) override;
-  void on_answer(uint64_t, Result<api::ObjectRef> answer) override;
+  void on_change(const api::Change& change);
+  void on_answer(Result<api::ObjectRef> answer);
   void on_alarm(port::Timer&) override;
   void sync(const api::Object& object, json::Node node);
   std::string status_patch(json::Node pod, json::Node node, bool is_running);
@@ -31,6 +30,8 @@ class SimulatedPods final : api::Feed, api::Caller, port::Alarm {
   std::unique_ptr<port::Timer> timer_;
   size_t pending_ = 0;
   size_t started_ = 0;
+  Handle calls_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::bench

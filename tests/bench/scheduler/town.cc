@@ -27,16 +27,13 @@ void Town::put(const api::Kind& kind, std::string text) {
   const api::Change change{at ? api::ChangeType::kModified : api::ChangeType::kAdded, version_, at,
                            *made};
   at = *made;
-  if (feed_ != nullptr) feed_->on_change(change);
+  feeds_.notify(change);
 }
 
-void Town::submit(api::Call call, api::Caller& caller, uint64_t token) {
-  waiting_.push_back({std::move(call), &caller, token});
+Handle Town::submit(api::Call call, api::AnswerCallback done) {
+  waiting_.push_back({std::move(call), std::move(done)});
   clock_.at_turn_end(*this);
-}
-
-void Town::forget(api::Caller& caller) {
-  std::erase_if(waiting_, [&](const Waiting& each) { return each.caller == &caller; });
+  return waiting_.back().done.handle();
 }
 
 Result<api::ObjectRef> Town::bind(const api::Call& call, api::ObjectRef& pod) {
@@ -50,7 +47,7 @@ Result<api::ObjectRef> Town::bind(const api::Call& call, api::ObjectRef& pod) {
   const api::ObjectRef before = pod;
   pod = TRY(api::make_object(*call.key.kind, std::move(text), ++version_));
   ++bound_;
-  if (feed_ != nullptr) feed_->on_change({api::ChangeType::kModified, version_, before, pod});
+  feeds_.notify({api::ChangeType::kModified, version_, before, pod});
   return pod;
 }
 
@@ -65,14 +62,14 @@ Result<api::ObjectRef> Town::carry_out(const api::Call& call) {
   const api::ObjectRef object = found->second;
   objects.erase(found);
   ++ended_;
-  if (feed_ != nullptr) feed_->on_change({api::ChangeType::kDeleted, ++version_, object, object});
+  feeds_.notify({api::ChangeType::kDeleted, ++version_, object, object});
   return object;
 }
 
 void Town::on_turn_end() {
   std::deque<Waiting> now = std::exchange(waiting_, {});
-  for (const Waiting& each : now)
-    each.caller->on_answer(each.token, carry_out(each.call));
+  for (Waiting& each : now)
+    each.done.complete(carry_out(each.call));
 }
 
 }  // namespace coracle::bench

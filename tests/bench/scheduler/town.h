@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/client.h"
+#include "base/subscribers.h"
 #include "port/clock.h"
 
 namespace coracle::bench {
@@ -16,7 +17,6 @@ namespace coracle::bench {
 class Town final : public api::State, public api::Client, port::TurnEnd {
  public:
   explicit Town(port::Clock& clock) : clock_(clock) {}
-  ~Town() { clock_.cancel_turn_end(*this); }
 
   // --- api::State
   api::ObjectRef get(const api::Kind& kind,
@@ -27,10 +27,10 @@ class Town final : public api::State, public api::Client, port::TurnEnd {
 
   // --- api::Client
   const api::State& state() const override { return *this; }
-  void subscribe(api::Feed& feed) override { feed_ = &feed; }
-  void unsubscribe(api::Feed&) override { feed_ = nullptr; }
-  void submit(api::Call call, api::Caller& caller, uint64_t token) override;
-  void forget(api::Caller& caller) override;
+  Handle subscribe(api::ChangeCallback on_change) override {
+    return feeds_.add(std::move(on_change));
+  }
+  Handle submit(api::Call call, api::AnswerCallback done) override;
 
   // JSON that starts with kind, apiVersion and metadata.
   void put(const api::Kind& kind, std::string text);
@@ -40,8 +40,7 @@ class Town final : public api::State, public api::Client, port::TurnEnd {
  private:
   struct Waiting {
     api::Call call;
-    api::Caller* caller;
-    uint64_t token;
+    api::AnswerCallback done;
   };
   using Objects = std::map<std::string, api::ObjectRef, std::less<>>;  // by "ns/name"
   void on_turn_end() override;
@@ -49,7 +48,7 @@ class Town final : public api::State, public api::Client, port::TurnEnd {
   Result<api::ObjectRef> bind(const api::Call& call, api::ObjectRef& pod);
 
   port::Clock& clock_;
-  api::Feed* feed_ = nullptr;
+  Subscribers<const api::Change&> feeds_;
   std::map<const api::Kind*, Objects> objects_;
   std::deque<Waiting> waiting_;
   uint64_t version_ = 1;

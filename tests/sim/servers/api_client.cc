@@ -25,6 +25,7 @@ struct ApiClient::Call final : http::ClientEvents {
       : client(owner),
         request(std::move(asked)),
         receiver(&to) {}
+
   void on_head(int status, const std::vector<http::Header>&) override { reply.status = status; }
   void on_body(std::string_view bytes) override {
     reply.body += bytes;
@@ -47,6 +48,7 @@ struct ApiClient::Call final : http::ClientEvents {
   Receiver* receiver;
   Reply reply;
   bool sent = false;
+  Handle stream;
   bool over = false;
 };
 
@@ -88,7 +90,7 @@ void ApiClient::send(size_t server, http::Request request, Receiver& receiver) {
 void ApiClient::forget(Receiver& receiver) {
   for (Call& call : calls_) {
     if (call.receiver != &receiver) continue;
-    if (call.sent) connections_[call.reply.server]->channel.forget(call);
+    call.stream.cancel();
     call.receiver = nullptr;
     call.over = true;
   }
@@ -111,7 +113,7 @@ void ApiClient::dispatch(Call& call) {
   if (connection->closed) return call.on_failed("no connection");
   if (!connection->channel.open()) return;
   call.sent = true;
-  connection->channel.send(call.request, call);
+  call.stream = connection->channel.send(call.request, call);
 }
 
 }  // namespace coracle::sim

@@ -17,7 +17,7 @@
 
 namespace coracle::sim {
 
-class Containers final : public port::Sandboxes, public api::Feed, port::Alarm {
+class Containers final : public port::Sandboxes, port::Alarm {
  public:
   Containers(port::Clock& clock, const Ledger& ledger, Findings& findings, std::string node);
 
@@ -25,7 +25,7 @@ class Containers final : public port::Sandboxes, public api::Feed, port::Alarm {
                                                 port::SandboxEvents& events) override;
   Result<std::unique_ptr<port::Sandbox>> adopt(const std::string& directory,
                                                port::SandboxEvents& events) override;
-  void on_change(const api::Change& change) override;  // what the node agent sees
+  void on_change(const api::Change& change);  // what the node agent sees
 
   void daemon_started();
   // The node had the time to sync whatever it saw before `synced_until`.

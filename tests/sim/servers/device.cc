@@ -84,7 +84,7 @@ Result<> Device::start_node_agent(api::Client& client,
   const node::AgentPorts ports{clock(),     disk(),    random(),          links_,
                                containers_, network(), machine_.queues(), machine_.budget()};
   client_ = &client;
-  client.subscribe(containers_);
+  container_subscription_ = client.subscribe({&containers_, &Containers::on_change});
   containers_.daemon_started();
   agent_ = std::make_unique<node::Agent>(client, ports, std::move(options));
   return agent_->start();
@@ -104,7 +104,8 @@ void Device::kill_cluster_time() {
 void Device::kill_node_agent() {
   if (client_ == nullptr) return;
   killed_at_ = world_.now();
-  std::exchange(client_, nullptr)->unsubscribe(containers_);
+  client_ = nullptr;
+  container_subscription_.cancel();
   agent_.reset();
   machine_.queues().kill();
 }

@@ -74,7 +74,8 @@ class Device {
   Containers containers_;
   std::unique_ptr<port::JobQueue> time_queue_;
   api::Client* client_ = nullptr;  // of the node agent
-  Mono disk_fast_from_;            // jobs that began on a slow disk have ended by then
+  Handle container_subscription_;
+  Mono disk_fast_from_;  // jobs that began on a slow disk have ended by then
   Mono killed_at_;
 };
 

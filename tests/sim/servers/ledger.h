@@ -15,14 +15,14 @@
 
 namespace coracle::sim {
 
-class Ledger final : public api::Feed {
+class Ledger final {
  public:
   using Objects = std::map<std::string, api::ObjectRef>;  // by storage key
 
   explicit Ledger(Findings& findings) : findings_(findings) {}
 
   void read_replayed(const store::Store& store);  // what a store applied while it was opened
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   // After a recovery, which may drop entries and commit others. The history begins anew.
   void restart_from(const store::Store& store);
   void compare_with(const store::Store& store, std::string_view server) const;

@@ -26,8 +26,7 @@ constexpr size_t kSegmentBytes = 64 * 1024;
 constexpr size_t kSegments = 4;
 
 struct NoUsages final : api::Usages {
-  void ask_usage(const std::string&, api::UsageSink&, uint64_t) override {}
-  void forget(api::UsageSink&) override {}
+  Handle ask_usage(const std::string&, Callback<Result<api::NodeUsage>>) override { return {}; }
 };
 
 }  // namespace
@@ -137,8 +136,8 @@ Result<> Server::open_store(std::optional<store::Joining> joining) {
   time_->start_as_server(store(), *daemon_->clock_reports);
   if (config_.cluster_reset) ledger_.restart_from(store());
   ledger_.read_replayed(store());
-  store().subscribe(ledger_);
-  store().subscribe(*this);
+  subscription_ += store().subscribe({&ledger_, &Ledger::on_change});
+  subscription_ += store().subscribe({this, &Server::on_change});
   return {};
 }
 
@@ -215,7 +214,7 @@ void Server::on_turn_end() {
 }
 
 void Server::kill() {
-  clock().cancel_turn_end(*this);
+  cancel_turn_end();
   kill_node_agent();
   daemon_.reset();
   kill_cluster_time();

@@ -18,7 +18,7 @@
 
 namespace coracle::sim {
 
-class Server final : public Device, api::Feed, port::TurnEnd, cluster::TimeStepListener {
+class Server final : public Device, port::TurnEnd, cluster::TimeStepListener {
  public:
   Server(port_sim::World& world,
          PeerNet& net,
@@ -45,7 +45,7 @@ class Server final : public Device, api::Feed, port::TurnEnd, cluster::TimeStepL
   Result<> start_api();
   Result<> serve_https();
   Result<> start_node();
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_turn_end() override;
   void on_time_step(Duration step) override;
 
@@ -57,6 +57,7 @@ class Server final : public Device, api::Feed, port::TurnEnd, cluster::TimeStepL
   // Outlives the daemon, so that clients resume their sessions: handshakes are costly.
   std::shared_ptr<const http::TlsServerContext> tls_;
   std::unique_ptr<Daemon> daemon_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::sim

@@ -17,7 +17,6 @@ class StillClock final : public port::Clock {
   Wall wall() const override { return {1'700'000'000'000'000'000 + now_.ns}; }
   std::unique_ptr<port::Timer> timer(port::Alarm&) override { return nullptr; }
   void at_turn_end(port::TurnEnd&) override {}
-  void cancel_turn_end(port::TurnEnd&) override {}
   void advance(Duration by) { now_ = now_ + by; }
 
  private:
@@ -47,23 +46,20 @@ class Notebook final : public Client {
  public:
   struct Note {
     Call call;
-    Caller* caller;
-    uint64_t token;
+    AnswerCallback done;
   };
   const State& state() const override { return state_; }
-  void subscribe(Feed&) override {}
-  void unsubscribe(Feed&) override {}
-  void submit(Call call, Caller& caller, uint64_t token) override {
-    notes.push_back({std::move(call), &caller, token});
+  Handle subscribe(ChangeCallback) override { return {}; }
+  Handle submit(Call call, AnswerCallback done) override {
+    notes.push_back({std::move(call), std::move(done)});
+    return notes.back().done.handle();
   }
-  void forget(Caller&) override { forgotten = true; }
   void answer(Result<ObjectRef> result = ObjectRef()) {
-    const Note note = std::move(notes.front());
+    Note note = std::move(notes.front());
     notes.erase(notes.begin());
-    note.caller->on_answer(note.token, std::move(result));
+    note.done.complete(std::move(result));
   }
   std::vector<Note> notes;
-  bool forgotten = false;
 
  private:
   NoState state_;
@@ -244,11 +240,14 @@ TEST(EventRecorder, CutsLongMessagesBetweenCharacters) {
 }
 
 TEST(EventRecorder, DropsItsCallsWhenItGoes) {
-  StillClock clock;
-  CountingRandom random;
-  Notebook client;
-  { const EventRecorder recorder(client, clock, random, {"x", ""}); }
-  EXPECT_TRUE(client.forgotten);
+  Scene scene;
+  {
+    EventRecorder recorder(scene.client, scene.clock, scene.random, {"x", ""});
+    recorder.normal(*scene.pod, "Pulled", "m");
+    ASSERT_EQ(scene.client.notes.size(), 1U);
+    EXPECT_TRUE(scene.client.notes[0].done.is_pending());
+  }
+  EXPECT_FALSE(scene.client.notes[0].done.is_pending());
 }
 
 }  // namespace

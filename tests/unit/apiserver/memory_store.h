@@ -9,6 +9,7 @@
 
 #include "api/relations.h"
 #include "base/bytes.h"
+#include "base/subscribers.h"
 #include "store/replication/transport.h"
 #include "store/store.h"
 
@@ -87,14 +88,15 @@ class MemoryStore final : public Store, public Membership {
   uint64_t version() const override { return version_; }
   uint64_t delivered_version() const override { return version_; }
   Figures figures() const override { return figures_; }
-  void subscribe(api::Feed& feed) override { feeds.push_back(&feed); }
-  void unsubscribe(api::Feed& feed) override { std::erase(feeds, &feed); }
-  bool confirm(ReadWaiter& waiter, const ReadOptions&) override {
-    ++confirmations;
-    if (!confirms_at_once) reader = &waiter;
-    return confirms_at_once;
+  Handle subscribe(api::ChangeCallback on_change) override {
+    return feeds.add(std::move(on_change));
   }
-  void forget(ReadWaiter&) override { reader = nullptr; }
+  Handle confirm(Callback<Result<>> done, const ReadOptions&) override {
+    ++confirmations;
+    if (confirms_at_once) return {};
+    reader = std::move(done);
+    return reader.handle();
+  }
   Membership& membership() override { return *this; }
   uint64_t cluster() const override { return 7; }
   const std::vector<Member>& members() const override { return servers; }
@@ -103,13 +105,16 @@ class MemoryStore final : public Store, public Membership {
     result.self = 1;
     return result;
   }
-  void listen(StandingListener& added) override { listener = &added; }
-  void unlisten(StandingListener&) override { listener = nullptr; }
+  Handle subscribe_to_standing(Callback<> on_change) override {
+    return listeners.add(std::move(on_change));
+  }
+  Handle subscribe_to_heartbeats(Callback<std::string_view>) override { return {}; }
+  Handle subscribe_to_damaged_rows(Callback<const std::string&>) override { return {}; }
 
-  std::vector<api::Feed*> feeds;
+  Subscribers<const api::Change&> feeds;
   std::vector<Member> servers{{1, "a", {}, {}}, {2, "b", {}, {}}};
-  StandingListener* listener = nullptr;
-  ReadWaiter* reader = nullptr;
+  Subscribers<> listeners;
+  Callback<Result<>> reader;
   bool confirms_at_once = true;
   int confirmations = 0;
   mutable int reads = 0;
@@ -133,14 +138,10 @@ class MemoryStore final : public Store, public Membership {
       if (const api::ObjectRef object = read_row(key); object && !visitor.visit(object)) return;
     }
   }
-  void publish(const api::Change& change) {
-    for (api::Feed* feed : feeds)
-      feed->on_change(change);
-  }
+  void publish(const api::Change& change) { feeds.notify(change); }
 
   // Not supported.
-  void propose(Proposal, Waiter&) override {}
-  void forget(Waiter&) override {}
+  Handle propose(Proposal, OutcomeCallback) override { return {}; }
   raft::Term leading_term() const override { return 0; }
   bool may_serve_cached() const override { return true; }
   uint64_t snapshots_installed() const override { return 0; }
@@ -154,11 +155,10 @@ class MemoryStore final : public Store, public Membership {
   Result<Position> position_after(uint64_t, std::string) const override { return Error(); }
   RingRead read(Position&, api::Change&) const override { return RingRead::kEnd; }
   Result<> close() override { return {}; }
-  void put_member(Member, MembershipWaiter&) override {}
-  void promote(raft::NodeId, MembershipWaiter&) override {}
-  void remove(raft::NodeId, MembershipWaiter&) override {}
-  void transfer(raft::NodeId, MembershipWaiter&) override {}
-  void forget(MembershipWaiter&) override {}
+  Handle put_member(Member, Callback<Result<>>) override { return {}; }
+  Handle promote(raft::NodeId, Callback<Result<>>) override { return {}; }
+  Handle remove(raft::NodeId, Callback<Result<>>) override { return {}; }
+  Handle transfer(raft::NodeId, Callback<Result<>>) override { return {}; }
 
   std::map<std::string, api::ObjectRef> objects_;
   std::map<api::Related, std::set<std::string>> related_;

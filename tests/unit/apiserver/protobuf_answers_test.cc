@@ -134,8 +134,8 @@ TEST(ProtobufAnswers, AreNotForTablesOrCoraclesOwnKinds) {
   EXPECT_EQ(table->json()["kind"].string(), "Table");
 }
 
-struct DirectWriter final : store::Waiter {
-  void on_outcome(Result<api::Change> outcome) override { EXPECT_TRUE(outcome); }
+struct DirectWriter final {
+  void on_outcome(Result<api::Change> outcome) { EXPECT_TRUE(outcome); }
   void put(Bench& bench, const std::string& name, std::string_view members) {
     store::Proposal proposal;
     proposal.operation = store::Operation::kPut;
@@ -144,9 +144,10 @@ struct DirectWriter final : store::Waiter {
     proposal.name = name;
     proposal.text = join({R"({"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":")", name,
                           R"(","namespace":"default","uid":"1"},)", members, "}"});
-    bench.store->propose(std::move(proposal), *this);
+    calls_ += bench.store->propose(std::move(proposal), {this, &DirectWriter::on_outcome});
     bench.settle();
   }
+  Handle calls_;
 };
 
 TEST(ProtobufAnswers, DoNotLoseAFieldOfALaterReleaseSilently) {

@@ -155,22 +155,19 @@ TEST(Calls, AreGivenUpWhenTheirOwnPatienceEnds) {
     void on_sign_of_life(bool) override {}
     void on_unauthorized() override {}
   } nobody;
-  struct Answered final : api::Caller {
-    void on_answer(uint64_t token, Result<api::ObjectRef>) override { tokens.push_back(token); }
-    std::vector<uint64_t> tokens;
-  } answered;
+  std::vector<int> answered;
   port_sim::World world(1);
   Calls calls(world.machine().clock(), nobody);
   api::Call call;
   call.key = {&api::kPod, "d", "p"};
-  calls.submit(call, answered, 1);
+  Handle handle = calls.submit(call, [&](const Result<api::ObjectRef>&) { answered.push_back(1); });
   call.key = {&api::kServiceAccount, "d", "default"};
   call.subresource = api::Subresource::kToken;
-  calls.submit(call, answered, 2);
+  handle += calls.submit(call, [&](const Result<api::ObjectRef>&) { answered.push_back(2); });
   world.run_for(seconds(3));
-  EXPECT_EQ(answered.tokens, std::vector<uint64_t>{2});
+  EXPECT_EQ(answered, std::vector<int>{2});
   world.run_for(seconds(8));
-  EXPECT_EQ(answered.tokens, (std::vector<uint64_t>{2, 1}));
+  EXPECT_EQ(answered, (std::vector<int>{2, 1}));
 }
 
 TEST(Answer, TellsWhatTheStatusSays) {

@@ -18,13 +18,13 @@ struct FixedMembership final : store::Membership {
   uint64_t cluster() const override { return 77; }
   const std::vector<store::Member>& members() const override { return list; }
   store::Standing standing() const override { return now; }
-  void listen(store::StandingListener&) override {}
-  void unlisten(store::StandingListener&) override {}
-  void put_member(store::Member, store::MembershipWaiter&) override {}
-  void promote(raft::NodeId, store::MembershipWaiter&) override {}
-  void remove(raft::NodeId, store::MembershipWaiter&) override {}
-  void transfer(raft::NodeId, store::MembershipWaiter&) override {}
-  void forget(store::MembershipWaiter&) override {}
+  Handle subscribe_to_standing(Callback<>) override { return {}; }
+  Handle subscribe_to_heartbeats(Callback<std::string_view>) override { return {}; }
+  Handle subscribe_to_damaged_rows(Callback<const std::string&>) override { return {}; }
+  Handle put_member(store::Member, Callback<Result<>>) override { return {}; }
+  Handle promote(raft::NodeId, Callback<Result<>>) override { return {}; }
+  Handle remove(raft::NodeId, Callback<Result<>>) override { return {}; }
+  Handle transfer(raft::NodeId, Callback<Result<>>) override { return {}; }
   std::vector<store::Member> list;
   store::Standing now;
 };

@@ -13,13 +13,12 @@ namespace {
 // It holds one token, and applies patches at once.
 struct FirstTokenWindowTest : ::testing::Test, api::Client {
   const api::State& state() const override { return cache; }
-  void subscribe(api::Feed&) override {}
-  void unsubscribe(api::Feed&) override {}
-  void forget(api::Caller&) override {}
-  void submit(api::Call call, api::Caller&, uint64_t) override {
+  Handle subscribe(api::ChangeCallback) override { return {}; }
+  Handle submit(api::Call call, api::AnswerCallback) override {
     json::Tree patch;
     json::merge_patch(secret.root(), *patch.parse(call.body));
     store();
+    return {};
   }
   void store() { cache.put(*api::seal(api::kSecret, secret.root(), ++version)); }
   void start_with(const BootstrapToken& token) {

@@ -17,13 +17,13 @@ port::HostAddress held(const char* link, const char* address, bool has_default_r
 }
 
 // A daemon named gw5 that starts again whenever its watch asks for it.
-class NodeAddressTest : public ::testing::Test, AddressWatch::Listener, api::Feed {
+class NodeAddressTest : public ::testing::Test, AddressWatch::Listener {
  protected:
   NodeAddressTest() {
     config_.data_dir = "/data";
     config_.bridge = "coracle0";
     EXPECT_TRUE(machine_.disk().make_directories("/data", 0700));
-    cluster_.subscribe(*this);
+    subscription_ += cluster_.subscribe({this, &NodeAddressTest::on_change});
   }
   std::string boot(std::vector<port::HostAddress> addresses) {
     links_.of_host = std::move(addresses);
@@ -69,7 +69,7 @@ class NodeAddressTest : public ::testing::Test, AddressWatch::Listener, api::Fee
     watch_->check();
   }
   void on_address_changed() override { has_changed_ = true; }
-  void on_change(const api::Change& change) override {
+  void on_change(const api::Change& change) {
     if (watch_) watch_->observe(change);
   }
 
@@ -80,6 +80,7 @@ class NodeAddressTest : public ::testing::Test, AddressWatch::Listener, api::Fee
   NodeAddress current_;
   std::optional<AddressWatch> watch_;
   bool has_changed_ = false;
+  Handle subscription_;
 };
 
 TEST_F(NodeAddressTest, AModemIsKnownByItsNameTypeOrDriver) {

@@ -226,7 +226,7 @@ Result<api::ObjectRef> Cluster::end(const api::Call& call, const api::ObjectRef&
   return store(kind, object);
 }
 
-void ClusterClient::submit(api::Call call, api::Caller& caller, uint64_t token) {
+Handle ClusterClient::submit(api::Call call, api::AnswerCallback done) {
   if (call.key.kind == &api::kEvent) {
     json::Tree tree;
     const auto body = tree.parse(call.body);
@@ -240,18 +240,14 @@ void ClusterClient::submit(api::Call call, api::Caller& caller, uint64_t token) 
   } else {
     submitted.push_back(call);
   }
-  waiting_.push_back({std::move(call), &caller, token});
+  waiting_.push_back({std::move(call), std::move(done)});
   clock_.at_turn_end(*this);
-}
-
-void ClusterClient::forget(api::Caller& caller) {
-  std::erase_if(waiting_, [&](const Waiting& one) { return one.caller == &caller; });
+  return waiting_.back().done.handle();
 }
 
 void ClusterClient::tell() {
   for (const api::Change& change : cluster_.take_changes()) {
-    for (api::Feed* feed : feeds_)
-      feed->on_change(change);
+    feeds_.notify(change);
   }
 }
 
@@ -262,6 +258,7 @@ void ClusterClient::release() {
 
 void ClusterClient::on_turn_end() {
   if (hold) return;
+  std::erase_if(waiting_, [](const Waiting& one) { return !one.done.is_pending(); });
   std::deque<Waiting> now = std::exchange(waiting_, {});
   const auto calls = std::count_if(
       now.begin(), now.end(), [](const Waiting& one) { return one.call.key.kind != &api::kEvent; });
@@ -271,7 +268,7 @@ void ClusterClient::on_turn_end() {
     now.pop_front();
     Result<api::ObjectRef> answer = cluster_.apply(one.call);
     if (!delays_changes) tell();
-    one.caller->on_answer(one.token, std::move(answer));
+    one.done.complete(std::move(answer));
   }
 }
 

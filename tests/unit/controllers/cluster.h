@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "api/client.h"
+#include "base/subscribers.h"
 #include "port/clock.h"
 
 namespace coracle::testing {
@@ -75,12 +76,11 @@ class Cluster final : public api::State {
 class ClusterClient final : public api::Client, port::TurnEnd {
  public:
   ClusterClient(Cluster& cluster, port::Clock& clock) : cluster_(cluster), clock_(clock) {}
-  ~ClusterClient() { clock_.cancel_turn_end(*this); }
   const api::State& state() const override { return cluster_; }
-  void subscribe(api::Feed& feed) override { feeds_.push_back(&feed); }
-  void unsubscribe(api::Feed& feed) override { std::erase(feeds_, &feed); }
-  void submit(api::Call call, api::Caller& caller, uint64_t token) override;
-  void forget(api::Caller& caller) override;
+  Handle subscribe(api::ChangeCallback on_change) override {
+    return feeds_.add(std::move(on_change));
+  }
+  Handle submit(api::Call call, api::AnswerCallback done) override;
 
   void tell();                       // subscribers of changes that a test made itself
   bool hold = false;                 // keep calls unanswered
@@ -95,13 +95,12 @@ class ClusterClient final : public api::Client, port::TurnEnd {
  private:
   struct Waiting {
     api::Call call;
-    api::Caller* caller;
-    uint64_t token;
+    api::AnswerCallback done;
   };
   void on_turn_end() override;
   Cluster& cluster_;
   port::Clock& clock_;
-  std::vector<api::Feed*> feeds_;
+  Subscribers<const api::Change&> feeds_;
   std::deque<Waiting> waiting_;
 };
 

@@ -102,7 +102,7 @@ class SimulatedDevice final : Platform, port::Alarm {
   port::FrameNetwork& frames() override { return *ports_; }
   port::HostNetwork& host_network() override { return *ports_; }
   port::Redirect& redirect() override { return *ports_; }
-  void query_runtime(cluster::Completion<> done) override { done.complete(); }
+  void query_runtime(Callback<> done) override { done.complete(); }
   std::unique_ptr<LocalNode> make_node(const Config& options) override;
   void on_phase(Phase phase) override;
   Result<> watch(PlatformEvents& events) override;

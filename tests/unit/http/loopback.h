@@ -40,20 +40,10 @@ class TestClock final : public port::Clock {
   std::unique_ptr<port::Timer> timer(port::Alarm& alarm) override {
     return std::make_unique<TestTimer>(*this, alarm);
   }
-  void at_turn_end(port::TurnEnd& what) override {
-    if (std::find(ends_.begin(), ends_.end(), &what) == ends_.end()) ends_.push_back(&what);
-  }
-  void cancel_turn_end(port::TurnEnd& what) override {
-    std::erase(ends_, &what);
-    std::replace(running_.begin(), running_.end(), &what, static_cast<port::TurnEnd*>(nullptr));
-  }
+  void at_turn_end(port::TurnEnd& what) override { ends_.add(what); }
   bool end_turn() {  // true: something ran
     if (ends_.empty()) return false;
-    running_.swap(ends_);
-    for (size_t i = 0; i < running_.size(); i++) {
-      if (running_[i] != nullptr) running_[i]->on_turn_end();
-    }
-    running_.clear();
+    ends_.run();
     return true;
   }
   void pass(Duration time) {
@@ -72,8 +62,7 @@ class TestClock final : public port::Clock {
 
  private:
   std::vector<TestTimer*> timers_;
-  std::vector<port::TurnEnd*> ends_;
-  std::vector<port::TurnEnd*> running_;
+  port::TurnEnds ends_;
   Mono now_{1};
   mutable Wall wall_{};
 };

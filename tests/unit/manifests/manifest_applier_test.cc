@@ -15,7 +15,7 @@ class ManifestApplierTest : public testing::Test, api::ApplyingClient, port::Fil
   struct Sent {
     std::string what;  // "record", "event", "apply NAME", "try NAME" or "delete NAME"
     api::Call call;
-    api::Caller* caller;
+    api::AnswerCallback done;
   };
   struct CountedWatch final : port::FileWatch {
     std::shared_ptr<int> count;
@@ -45,16 +45,20 @@ class ManifestApplierTest : public testing::Test, api::ApplyingClient, port::Fil
     save(text, file);
     run(minutes(2));
   }
+  bool has_request() {
+    std::erase_if(sent, [](const Sent& each) { return !each.done.is_pending(); });
+    return !sent.empty();
+  }
   // Answers requests, and lists them. It returns early and without an answer at `pause`.
   std::string run(Duration time = seconds(1), std::string_view pause = {}) {
     std::string list;
     const Mono end = world.now() + time;
-    while (world.run_until([&] { return !sent.empty(); }, end - world.now()) &&
+    while (world.run_until([&] { return has_request(); }, end - world.now()) &&
            sent.front().what != pause) {
-      const Sent next = std::move(sent.front());
+      Sent next = std::move(sent.front());
       sent.pop_front();
       if (next.what != "event") list += join({list.empty() ? "" : ", ", next.what});
-      next.caller->on_answer(0, execute(next.what, next.call));
+      next.done.complete(execute(next.what, next.call));
     }
     return list;
   }
@@ -109,23 +113,22 @@ class ManifestApplierTest : public testing::Test, api::ApplyingClient, port::Fil
     return objects.put(call.key, body);
   }
   const api::State& state() const override { return objects; }
-  void subscribe(api::Feed&) override {}
-  void unsubscribe(api::Feed&) override {}
-  void submit(api::Call call, api::Caller& caller, uint64_t) override {
+  Handle subscribe(api::ChangeCallback) override { return {}; }
+  Handle submit(api::Call call, api::AnswerCallback done) override {
     const api::Kind* kind = call.key.kind;
     sent.push_back({kind == &api::kEvent       ? "event"
                     : kind == &api::kConfigMap ? "record"
                                                : "delete " + call.key.name,
-                    call, &caller});
+                    call, std::move(done)});
+    return sent.back().done.handle();
   }
-  void apply(api::Call call, std::string, api::Caller& caller, uint64_t) override {
-    sent.push_back({"apply " + call.key.name, call, &caller});
+  Handle apply(api::Call call, std::string, api::AnswerCallback done) override {
+    sent.push_back({"apply " + call.key.name, call, std::move(done)});
+    return sent.back().done.handle();
   }
-  void try_replacement(api::Call call, api::Caller& caller, uint64_t) override {
-    sent.push_back({"try " + call.key.name, call, &caller});
-  }
-  void forget(api::Caller& caller) override {
-    std::erase_if(sent, [&](const Sent& each) { return each.caller == &caller; });
+  Handle try_replacement(api::Call call, api::AnswerCallback done) override {
+    sent.push_back({"try " + call.key.name, call, std::move(done)});
+    return sent.back().done.handle();
   }
   std::unique_ptr<port::FileWatch> watch(const std::string&,
                                          port::FileEvents& added,
@@ -155,7 +158,7 @@ TEST_F(ManifestApplierTest, WithoutManifestsItAsksNoQuorumAndSleeps) {
   EXPECT_EQ(run(), "");
   EXPECT_EQ(objects.confirmations, 0);
   EXPECT_EQ(watches.use_count(), 2);
-  objects.listener->on_standing();
+  objects.listeners.notify();
   objects.put(api::kNamespace, "ns");
   EXPECT_TRUE(is_idle());
 }
@@ -317,7 +320,7 @@ TEST_F(ManifestApplierTest, APassEndsWhenTheRecordOrTheStoreFails) {
   run(minutes(2));
   EXPECT_FALSE(objects.get(api::kSecret, "default", "b"));
   refusals = {{"record", fail(Code::kConflict, "denied")}};
-  objects.listener->on_standing();
+  objects.listeners.notify();
   EXPECT_EQ(run(kOnePass), "apply a, apply b, record");
 }
 
@@ -326,8 +329,8 @@ TEST_F(ManifestApplierTest, WritesNothingWithoutAQuorumOrMembership) {
   save(yaml("a"));
   for (int attempt = 0; attempt < 12; ++attempt) {
     EXPECT_EQ(run(seconds(21)), "");
-    ASSERT_NE(objects.reader, nullptr);
-    std::exchange(objects.reader, nullptr)->on_confirmed(fail(Code::kUnavailable, "no quorum"));
+    ASSERT_TRUE(objects.reader.is_pending());
+    objects.reader.complete(fail(Code::kUnavailable, "no quorum"));
   }
   objects.confirms_at_once = true;
   objects.servers[0].id = 3;
@@ -368,7 +371,7 @@ TEST_F(ManifestApplierTest, AServerThatWasOvertakenStopsAndHasTheNewVersionAppli
   EXPECT_FALSE(record().is_applied);
   EXPECT_EQ(record().objects.size(), 2u);
   objects.servers.pop_back();
-  objects.listener->on_standing();
+  objects.listeners.notify();
   EXPECT_EQ(run(), "record, apply a, apply b, record");
 }
 
@@ -422,7 +425,8 @@ TEST_F(ManifestApplierTest, NothingRunsAfterAStopAtAnyMoment) {
     EXPECT_EQ(run(seconds(1)) + events, "");
     EXPECT_TRUE(is_idle());
     EXPECT_EQ(objects.reads, reads);
-    EXPECT_TRUE(objects.feeds.empty() && !objects.listener && !objects.reader);
+    EXPECT_EQ(objects.feeds.size() + objects.listeners.size(), 0u);
+    EXPECT_FALSE(objects.reader.is_pending());
     EXPECT_EQ(watches.use_count(), 1);
   }
 }
@@ -433,7 +437,7 @@ TEST_F(ManifestApplierTest, EachProblemGetsItsOwnEvent) {
   run();
   EXPECT_EQ(std::ranges::count(events, '\n'), 2);
   applier.reset();
-  EXPECT_TRUE(objects.feeds.empty());
+  EXPECT_EQ(objects.feeds.size(), 0u);
 }
 
 TEST_F(ManifestApplierTest, AnIdleServerReadsItsFilesBeforeItAppliesThemAgain) {

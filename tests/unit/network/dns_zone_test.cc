@@ -12,10 +12,10 @@ namespace {
 
 using namespace dns_type;
 
-class DnsZoneTest : public ::testing::Test, api::Feed {
+class DnsZoneTest : public ::testing::Test {
  protected:
   DnsZoneTest() {
-    client_.subscribe(*this);
+    subscription_ += client_.subscribe({this, &DnsZoneTest::on_change});
     for (const char* name : {"default", "shop"})
       client_.put(api::kNamespace, join({R"({"metadata":{"name":")", name, "\"}}"}));
     client_.put(api::kService, R"({"metadata":{"name":"web","namespace":"shop"},"spec":{
@@ -31,7 +31,6 @@ class DnsZoneTest : public ::testing::Test, api::Feed {
     alias("inner", "web.shop.svc.cluster.local");
     alias("round", "round.shop.svc.cluster.local");
   }
-  ~DnsZoneTest() override { client_.unsubscribe(*this); }
   void alias(const char* name, const char* to) {
     client_.put(api::kService,
                 join({R"({"metadata":{"name":")", name,
@@ -49,7 +48,7 @@ class DnsZoneTest : public ::testing::Test, api::Feed {
                       R"(","ports":[{"name":"sql","port":5432,"protocol":"TCP"}],"endpoints":)",
                       endpoints, "}"}));
   }
-  void on_change(const api::Change& change) override {
+  void on_change(const api::Change& change) {
     if (&change.after->kind() == &api::kEndpointSlice) slices_.take(change);
   }
   std::string ask(std::string_view name, uint16_t type = kA) {
@@ -64,6 +63,7 @@ class DnsZoneTest : public ::testing::Test, api::Feed {
       slices_,
       {"cluster.local", *parse_ip4("10.43.0.10"), *parse_networks("10.43.0.0/16,fd43::/112"),
        *parse_networks("10.42.0.0/16,fd42::/48")}};
+  Handle subscription_;
 };
 
 TEST_F(DnsZoneTest, ServicesHaveTheirClusterAddress) {

@@ -9,6 +9,7 @@
 
 #include "api/client.h"
 #include "base/assert.h"
+#include "base/subscribers.h"
 #include "json/tree.h"
 
 namespace coracle::proxy {
@@ -36,13 +37,14 @@ class FakeClient final : public api::Client, api::State {
   }
 
   const api::State& state() const override { return *this; }
-  void subscribe(api::Feed& feed) override { feeds_.push_back(&feed); }
-  void unsubscribe(api::Feed& feed) override { std::erase(feeds_, &feed); }
-  void submit(api::Call call, api::Caller&, uint64_t) override {
+  Handle subscribe(api::ChangeCallback on_change) override {
+    return feeds_.add(std::move(on_change));
+  }
+  Handle submit(api::Call call, api::AnswerCallback) override {
     ASSERT(call.key.kind == &api::kEvent);
     events.push_back(std::move(call.body));
+    return {};
   }
-  void forget(api::Caller&) override {}
 
   std::vector<std::string> events;
 
@@ -51,10 +53,7 @@ class FakeClient final : public api::Client, api::State {
   static Key key_of(const api::Kind& kind, std::string_view ns, std::string_view name) {
     return {&kind, std::string(ns), std::string(name)};
   }
-  void tell(const api::Change& change) {
-    for (api::Feed* feed : feeds_)
-      feed->on_change(change);
-  }
+  void tell(const api::Change& change) { feeds_.notify(change); }
   api::ObjectRef get(const api::Kind& kind,
                      std::string_view ns,
                      std::string_view name) const override {
@@ -70,7 +69,7 @@ class FakeClient final : public api::Client, api::State {
   uint64_t version() const override { return version_; }
 
   std::map<Key, api::ObjectRef> objects_;
-  std::vector<api::Feed*> feeds_;
+  Subscribers<const api::Change&> feeds_;
   uint64_t version_ = 0;
 };
 

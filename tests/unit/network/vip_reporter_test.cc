@@ -11,17 +11,18 @@ namespace {
 
 struct PatchRecorder final : api::Client {
   const api::State& state() const override { return cluster.state(); }
-  void subscribe(api::Feed& feed) override { cluster.subscribe(feed); }
-  void unsubscribe(api::Feed& feed) override { cluster.unsubscribe(feed); }
-  void forget(api::Caller&) override {}
-  void submit(api::Call call, api::Caller& from, uint64_t) override {
+  Handle subscribe(api::ChangeCallback on_change) override {
+    return cluster.subscribe(std::move(on_change));
+  }
+  Handle submit(api::Call call, api::AnswerCallback done) override {
     patches.push_back(call.body);
-    caller = &from;
+    answer = std::move(done);
+    return answer.handle();
   }
 
   FakeClient cluster;
   std::vector<std::string> patches;
-  api::Caller* caller = nullptr;
+  api::AnswerCallback answer;
 };
 
 TEST(VipReporter, WritesTheLatestStateAtMostEveryTenSeconds) {
@@ -36,7 +37,7 @@ TEST(VipReporter, WritesTheLatestStateAtMostEveryTenSeconds) {
   EXPECT_EQ(client.patches[0], R"({"metadata":{"annotations":{"held":"192.0.2.9"}}})");
   client.cluster.put(api::kNode,
                      R"({"metadata":{"name":"gw1","annotations":{"held":"192.0.2.9"}}})");
-  client.caller->on_answer(0, api::ObjectRef());
+  client.answer.complete(api::ObjectRef());
 
   for (int second = 0; second < 9; ++second) {
     reporter.set_holding(address, second % 2 == 1);

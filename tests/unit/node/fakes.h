@@ -10,6 +10,7 @@
 
 #include "api/client.h"
 #include "api/kind.h"
+#include "base/subscribers.h"
 #include "json/merge.h"
 #include "port/clock.h"
 #include "port/links.h"
@@ -20,7 +21,6 @@ namespace coracle::node {
 class FakeCluster final : public api::Client, api::State, port::TurnEnd {
  public:
   explicit FakeCluster(port::Clock& clock) : clock_(clock) {}
-  ~FakeCluster() { clock_.cancel_turn_end(*this); }
 
   // As a user: creates or replaces, from YAML.
   api::ObjectRef put(const api::Kind& kind, std::string_view yaml) {
@@ -59,16 +59,13 @@ class FakeCluster final : public api::Client, api::State, port::TurnEnd {
   }
 
   const api::State& state() const override { return *this; }
-  void subscribe(api::Feed& feed) override { feeds_.push_back(&feed); }
-  void unsubscribe(api::Feed& feed) override { std::erase(feeds_, &feed); }
-  void submit(api::Call call, api::Caller& caller, uint64_t token) override {
-    calls_.push_back({std::move(call), &caller, token});
-    clock_.at_turn_end(*this);
+  Handle subscribe(api::ChangeCallback on_change) override {
+    return feeds_.add(std::move(on_change));
   }
-  void forget(api::Caller& caller) override {
-    for (Pending& pending : calls_) {
-      if (pending.caller == &caller) pending.caller = nullptr;
-    }
+  Handle submit(api::Call call, api::AnswerCallback done) override {
+    calls_.push_back({std::move(call), std::move(done)});
+    clock_.at_turn_end(*this);
+    return calls_.back().done.handle();
   }
 
   api::ObjectRef get(const api::Kind& kind,
@@ -100,8 +97,7 @@ class FakeCluster final : public api::Client, api::State, port::TurnEnd {
  private:
   struct Pending {
     api::Call call;
-    api::Caller* caller;
-    uint64_t token;
+    api::AnswerCallback done;
   };
 
   api::ObjectRef store(const api::Kind& kind, json::Node root) {
@@ -119,9 +115,7 @@ class FakeCluster final : public api::Client, api::State, port::TurnEnd {
   }
   void tell(api::ChangeType type, const api::ObjectRef& before, const api::ObjectRef& after) {
     const api::Change change{type, version_, before, after};
-    const std::vector<api::Feed*> feeds = feeds_;
-    for (api::Feed* feed : feeds)
-      feed->on_change(change);
+    feeds_.notify(change);
   }
   void on_turn_end() override {
     if (is_unreachable) return;
@@ -129,7 +123,7 @@ class FakeCluster final : public api::Client, api::State, port::TurnEnd {
     calls.swap(calls_);
     for (Pending& pending : calls) {
       Result<api::ObjectRef> answer = run(pending.call);
-      if (pending.caller != nullptr) pending.caller->on_answer(pending.token, std::move(answer));
+      pending.done.complete(std::move(answer));
     }
   }
   Result<api::ObjectRef> run(const api::Call& call) {
@@ -179,7 +173,7 @@ class FakeCluster final : public api::Client, api::State, port::TurnEnd {
 
   port::Clock& clock_;
   std::map<std::string, api::ObjectRef> objects_;
-  std::vector<api::Feed*> feeds_;
+  Subscribers<const api::Change&> feeds_;
   std::vector<Pending> calls_;
   uint64_t version_ = 0;
   int tokens_ = 0;

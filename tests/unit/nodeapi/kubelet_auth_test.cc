@@ -28,8 +28,7 @@ class KubeletAuthTest : public testing::Test,
   };
   struct Review {
     api::Call call;
-    api::Caller* caller;
-    uint64_t token;
+    api::AnswerCallback done;
   };
 
   void start(ClientCertificates certificates = ClientCertificates::kServersOnly) {
@@ -50,12 +49,12 @@ class KubeletAuthTest : public testing::Test,
   }
   void answer(const api::Kind& kind, std::string_view status) {
     ASSERT_FALSE(reviews.empty());
-    const Review review = reviews.front();
+    Review review = std::move(reviews.front());
     reviews.pop_front();
     ASSERT_EQ(review.call.key.kind, &kind);
     json::Tree tree;
     const json::Node object = tree.parse(join({R"({"status":)", status, "}"})).value();
-    review.caller->on_answer(review.token, api::seal(kind, object, 0));
+    review.done.complete(api::seal(kind, object, 0));
   }
   void authenticate() {
     answer(api::kTokenReviewKind, R"({"authenticated":true,"user":{"username":"u"}})");
@@ -78,12 +77,11 @@ class KubeletAuthTest : public testing::Test,
     if (!decision) refusals.push_back(decision.error().code);
   }
   const api::State& state() const override { return *this; }
-  void subscribe(api::Feed&) override {}
-  void unsubscribe(api::Feed&) override {}
-  void submit(api::Call call, api::Caller& caller, uint64_t token) override {
-    reviews.push_back({std::move(call), &caller, token});
+  Handle subscribe(api::ChangeCallback) override { return {}; }
+  Handle submit(api::Call call, api::AnswerCallback done) override {
+    reviews.push_back({std::move(call), std::move(done)});
+    return reviews.back().done.handle();
   }
-  void forget(api::Caller&) override {}
   api::ObjectRef get(const api::Kind&, std::string_view, std::string_view) const override {
     return {};
   }
@@ -93,7 +91,6 @@ class KubeletAuthTest : public testing::Test,
   Wall wall() const override { return {}; }
   std::unique_ptr<port::Timer> timer(port::Alarm&) override { return nullptr; }
   void at_turn_end(port::TurnEnd&) override {}
-  void cancel_turn_end(port::TurnEnd&) override {}
 };
 
 TEST_F(KubeletAuthTest, CachesTokensForTwoMinutesAndAccessForFive) {
@@ -118,7 +115,7 @@ TEST_F(KubeletAuthTest, CachesTokensForTwoMinutesAndAccessForFive) {
 TEST_F(KubeletAuthTest, RefusesWhenNoServerAnswers) {
   start();
   send("t");
-  reviews.front().caller->on_answer(reviews.front().token, fail(Code::kTimeout, "timed out"));
+  reviews.front().done.complete(fail(Code::kTimeout, "timed out"));
   EXPECT_EQ(refusals, std::vector{Code::kUnavailable});
 }
 

@@ -3,6 +3,7 @@
 
 #include "api/network/agent_link.h"
 #include "base/bytes.h"
+#include "base/subscribers.h"
 #include "client/cache.h"
 #include "nodeapi/tunnel/agent_tunnel.h"
 #include "nodeapi/tunnel/racing_stream.h"
@@ -172,15 +173,15 @@ struct Objects final : api::Client {
   void put(const api::Kind& kind, std::string_view text) {
     json::Tree tree;
     const auto change = cache.put(*api::seal(kind, *tree.parse(text), cache.version() + 1));
-    if (feed != nullptr) feed->on_change(*change);
+    feeds.notify(*change);
   }
   const api::State& state() const override { return cache; }
-  void subscribe(api::Feed& given) override { feed = &given; }
-  void unsubscribe(api::Feed&) override { feed = nullptr; }
-  void submit(api::Call, api::Caller&, uint64_t) override {}
-  void forget(api::Caller&) override {}
+  Handle subscribe(api::ChangeCallback on_change) override {
+    return feeds.add(std::move(on_change));
+  }
+  Handle submit(api::Call, api::AnswerCallback) override { return {}; }
   client::Cache cache;
-  api::Feed* feed = nullptr;
+  Subscribers<const api::Change&> feeds;
 };
 
 TEST(AgentTunnel, LeadsOnlyToThePodsOfItsNode) {

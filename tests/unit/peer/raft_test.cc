@@ -40,7 +40,6 @@ class Voter final : store::TransportEvents, port::Alarm, port::TurnEnd {
     peers_->start(*this);
     on_alarm(*timer_);
   }
-  ~Voter() { machine_.clock().cancel_turn_end(*this); }
   void know(const std::vector<store::PeerAddress>& all) { peers_->set_members(all); }
   store::PeerAddress address() const { return {id_, {{machine_.address(), kPort}}}; }
   bool leads() const { return core_->machine().role() == raft::Role::kLeader; }

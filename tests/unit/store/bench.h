@@ -28,8 +28,8 @@ inline std::string lease(const std::string& name, const std::string& holder) {
                name, R"(","namespace":"n"},"spec":{"holderIdentity":")", holder, R"("}})"});
 }
 
-struct Outcome : Waiter {
-  void on_outcome(Result<api::Change> result) override {
+struct Outcome {
+  void on_outcome(Result<api::Change> result) {
     count++;
     if (result) {
       change = std::move(*result);
@@ -41,6 +41,8 @@ struct Outcome : Waiter {
   std::optional<api::Change> change;
   std::optional<Error> error;
   int count = 0;
+  Callback<Result<api::Change>> callback() { return {this, &Outcome::on_outcome}; }
+  Handle handle;
 };
 
 class Bench {
@@ -68,9 +70,9 @@ class Bench {
                                        const std::string& value,
                                        uint64_t expected) {
     auto outcome = std::make_unique<Outcome>();
-    store->propose(
+    outcome->handle += store->propose(
         {Operation::kPut, &api::kConfigMap, "d", name, config_map("d", name, value), expected},
-        *outcome);
+        outcome->callback());
     return outcome;
   }
   void settle(const Outcome& outcome) {
@@ -84,7 +86,8 @@ class Bench {
   }
   uint64_t remove(const std::string& name, uint64_t expected) {
     Outcome outcome;
-    store->propose({Operation::kDelete, &api::kConfigMap, "d", name, "", expected}, outcome);
+    outcome.handle += store->propose(
+        {Operation::kDelete, &api::kConfigMap, "d", name, "", expected}, outcome.callback());
     settle(outcome);
     return outcome.ok() ? outcome.change->version : 0;
   }

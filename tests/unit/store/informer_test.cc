@@ -55,24 +55,23 @@ class SlowClock final : public port::Clock {
   Mono now() const override { return clock_.now(); }
   Wall wall() const override { return clock_.wall(); }
   std::unique_ptr<port::Timer> timer(port::Alarm& alarm) override { return clock_.timer(alarm); }
-  void at_turn_end(port::TurnEnd& what) override { due_ = &what; }
-  void cancel_turn_end(port::TurnEnd&) override { due_ = nullptr; }
-  void end_turn() {
-    if (port::TurnEnd* due = std::exchange(due_, nullptr)) due->on_turn_end();
-  }
+  void at_turn_end(port::TurnEnd& what) override { due_.add(what); }
+  void end_turn() { due_.run(); }
 
  private:
   port::Clock& clock_;
-  port::TurnEnd* due_ = nullptr;
+  port::TurnEnds due_;
 };
 
 // A write whose outcome ends a turn, too.
-struct Write final : Waiter {
+struct Write final {
   explicit Write(SlowClock* c) : clock(c) {}
-  void on_outcome(Result<api::Change>) override {
+  void on_outcome(Result<api::Change>) {
     if (clock != nullptr) clock->end_turn();
   }
   SlowClock* clock;
+  Callback<Result<api::Change>> callback() { return {this, &Write::on_outcome}; }
+  Handle handle;
 };
 
 class InformerTest : public ::testing::TestWithParam<uint64_t> {
@@ -83,10 +82,10 @@ class InformerTest : public ::testing::TestWithParam<uint64_t> {
     const uint64_t expected = stored ? stored->version() : 0;
     written.push_back(std::make_unique<Write>(dice().chance(5) ? &clock : nullptr));
     const bool deletes = stored && dice().chance(40);
-    bench.store->propose(
+    written.back()->handle += bench.store->propose(
         {deletes ? Operation::kDelete : Operation::kPut, &api::kConfigMap, "d", name,
          deletes ? "" : config_map("d", name, std::string(3000, 'x')), expected},
-        *written.back());
+        written.back()->callback());
   }
   port_sim::Dice& dice() { return bench.world.dice(); }
 
@@ -107,10 +106,10 @@ TEST_P(InformerTest, TellsAllThatIsThereAndEveryChangeOnce) {
     struct Client final : api::Client {
       explicit Client(Store& s) : store(s) {}
       const api::State& state() const override { return store; }
-      void subscribe(api::Feed& feed) override { store.subscribe(feed); }
-      void unsubscribe(api::Feed& feed) override { store.unsubscribe(feed); }
-      void submit(api::Call, api::Caller&, uint64_t) override {}
-      void forget(api::Caller&) override {}
+      Handle subscribe(api::ChangeCallback on_change) override {
+        return store.subscribe(std::move(on_change));
+      }
+      Handle submit(api::Call, api::AnswerCallback) override { return {}; }
       Store& store;
     } client(*bench.store);
     api::Informer informer(client, clock, listener);

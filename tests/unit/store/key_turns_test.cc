@@ -9,9 +9,12 @@ namespace coracle::store {
 namespace {
 
 struct KeyTurnsTest : ::testing::Test {
-  bool delays(const std::string& key, raft::NodeId member, Waiter* waiter = nullptr) {
+  bool delays(const std::string& key, raft::NodeId member, Outcome* outcome = nullptr) {
     Pending pending;
-    pending.waiter = waiter;
+    if (outcome != nullptr) {
+      pending.done = outcome->callback();
+      outcome->handle = pending.done.handle();
+    }
     return turns.delay(key, member, pending);
   }
 
@@ -27,14 +30,15 @@ TEST_F(KeyTurnsTest, OthersWaitUntilTheMemberThatLostHasWritten) {
   EXPECT_FALSE(delays("a", 2));
   EXPECT_FALSE(delays("b", 1));
   ASSERT_TRUE(delays("a", 1, &kept) && delays("a", 3, &forgotten));
-  turns.forget(forgotten);
+  forgotten.handle.cancel();
   turns.used("a", 3, queue);
   EXPECT_TRUE(queue.empty());
   turns.used("a", 2, queue);
   EXPECT_TRUE(turns.empty());
   ASSERT_FALSE(queue.empty());
-  EXPECT_EQ(queue.pop().waiter, &kept);
-  EXPECT_EQ(queue.pop().waiter, nullptr);
+  queue.pop().done.complete(api::Change());
+  EXPECT_EQ(kept.count, 1);
+  EXPECT_FALSE(queue.pop().done.is_pending());
 }
 
 TEST_F(KeyTurnsTest, ATurnEndsHalfASecondAfterItsMemberCanKnowOfIt) {

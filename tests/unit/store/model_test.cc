@@ -40,9 +40,10 @@ class ModelTest : public ::testing::Test {
       const std::string text = deletes ? "" : config_map("d", name, std::to_string(dice().roll()));
       ASSERT_EQ(model.propose(key, text, expected), sim::Verdict::kAccepted);
       outcomes.push_back(std::make_unique<Outcome>());
-      bench.store->propose({deletes ? Operation::kDelete : Operation::kPut, &api::kConfigMap, "d",
-                            name, text, expected},
-                           *outcomes.back());
+      outcomes.back()->handle +=
+          bench.store->propose({deletes ? Operation::kDelete : Operation::kPut, &api::kConfigMap,
+                                "d", name, text, expected},
+                               outcomes.back()->callback());
     }
     if (!outcomes.empty()) bench.settle(*outcomes.back());
     for (const auto& outcome : outcomes)

@@ -103,7 +103,8 @@ TEST_F(StoreTest, WhatWasReadBeforeFollowsEveryWrite) {
     const std::string text = join(
         {R"({"kind":"Namespace","apiVersion":"v1","metadata":{"name":"n"},"status":{"phase":")",
          phase, R"("}})"});
-    bench.store->propose({Operation::kPut, &api::kNamespace, "", "n", text, expected}, outcome);
+    outcome.handle += bench.store->propose(
+        {Operation::kPut, &api::kNamespace, "", "n", text, expected}, outcome.callback());
     bench.settle(outcome);
     return bench.store->get(api::kNamespace, "", "n")->text() == text;
   };
@@ -159,7 +160,8 @@ TEST_F(StoreTest, OnlyTheRenewalOfALeaseWaitsForASharedSync) {
   const auto duration_of = [&](Operation operation, std::string text) {
     Outcome outcome;
     const Mono start = bench.world.now();
-    bench.store->propose({operation, &api::kLease, "n", "l", std::move(text), version}, outcome);
+    outcome.handle += bench.store->propose(
+        {operation, &api::kLease, "n", "l", std::move(text), version}, outcome.callback());
     bench.settle(outcome);
     EXPECT_TRUE(outcome.ok());
     version = outcome.ok() ? outcome.change->version : 0;
@@ -179,7 +181,7 @@ TEST_F(StoreTest, ABackgroundWriteSharesTheSyncOfTheNextOne) {
   const uint64_t appends = bench.store->figures().appends;
   Proposal proposal{Operation::kPut, &api::kLease, "n", "l", lease("l", "me"), 0};
   proposal.background = true;
-  bench.store->propose(std::move(proposal), outcome);
+  outcome.handle += bench.store->propose(std::move(proposal), outcome.callback());
   bench.world.run_for(milliseconds(500));
   EXPECT_EQ(outcome.count, 0);
   bench.put("a", "1");
@@ -218,7 +220,8 @@ TEST_F(StoreTest, FewRowsStayLongerOutOfTheDatabaseAndLazyOnesLongest) {
     bench.put("many" + std::to_string(i), "1");
   EXPECT_GT(writes_within(seconds(65)), 0u);
   Outcome outcome;
-  bench.store->propose({Operation::kPut, &api::kLease, "n", "l", lease("l", "me"), 0}, outcome);
+  outcome.handle += bench.store->propose(
+      {Operation::kPut, &api::kLease, "n", "l", lease("l", "me"), 0}, outcome.callback());
   bench.settle(outcome);
   EXPECT_EQ(writes_within(minutes(20)), 0u);
   bench.put("a", "1");  // takes the lease along within its own time
@@ -227,27 +230,29 @@ TEST_F(StoreTest, FewRowsStayLongerOutOfTheDatabaseAndLazyOnesLongest) {
   EXPECT_EQ(writes_within(minutes(20)), 0u);
 }
 
-struct Recorder : api::Feed {
-  void on_change(const api::Change& change) override { versions.push_back(change.version); }
+struct Recorder {
+  void on_change(const api::Change& change) { versions.push_back(change.version); }
   std::vector<uint64_t> versions;
+  Callback<const api::Change&> callback() { return {this, &Recorder::on_change}; }
+  Handle handle;
 };
 
 TEST_F(StoreTest, FeedsHearEveryLaterChangeOnceInOrder) {
   bench.put("before", "1");
   Recorder recorder;
-  bench.store->subscribe(recorder);
+  recorder.handle += bench.store->subscribe(recorder.callback());
   std::vector<uint64_t> written;
   for (int i = 0; i < 5; ++i)
     written.push_back(bench.put("k" + std::to_string(i), "v"));
   EXPECT_EQ(recorder.versions, written);
-  bench.store->unsubscribe(recorder);
+  recorder.handle.cancel();
   bench.put("after", "1");
   EXPECT_EQ(recorder.versions.size(), 5u);
 }
 
 TEST_F(StoreTest, ForgottenWaitersAreNotCalledButTheirWritesGoOn) {
   const auto outcome = bench.propose_put("a", "1", 0);
-  bench.store->forget(*outcome);
+  outcome->handle.cancel();
   bench.world.run_for(seconds(1));
   EXPECT_EQ(outcome->count, 0);
   EXPECT_EQ(bench.value_of("a"), "1");
@@ -351,8 +356,10 @@ TEST_F(StoreTest, DependentsAreFoundByTheirOwnersUid) {
     return names.names;
   };
   Outcome one, two;
-  bench.store->propose({Operation::kPut, &api::kConfigMap, "d", "x", owned_map("x", "U"), 0}, one);
-  bench.store->propose({Operation::kPut, &api::kConfigMap, "d", "y", owned_map("y", "U"), 0}, two);
+  one.handle += bench.store->propose(
+      {Operation::kPut, &api::kConfigMap, "d", "x", owned_map("x", "U"), 0}, one.callback());
+  two.handle += bench.store->propose(
+      {Operation::kPut, &api::kConfigMap, "d", "y", owned_map("y", "U"), 0}, two.callback());
   bench.settle(two);
   EXPECT_EQ(owned_by("U"), "x y ");
   ASSERT_TRUE(bench.store->close());

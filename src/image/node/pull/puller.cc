@@ -218,7 +218,6 @@ Puller::~Puller() {
       task->unlink();
     pull->job_queue.reset();
   }
-  ports_.clock.cancel_turn_end(*this);
 }
 
 void Puller::pull(PullRequest request, ImageTask& task) {

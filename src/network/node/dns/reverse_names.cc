@@ -68,13 +68,9 @@ std::string endpoint_name(json::Node endpoint, const Ip& address) {
   return name;
 }
 
-ReverseNames::~ReverseNames() {
-  if (built_) client_.unsubscribe(*this);
-}
-
 void ReverseNames::build() {
   built_ = true;
-  client_.subscribe(*this);
+  subscription_ += client_.subscribe({this, &ReverseNames::on_change});
   for (const api::Kind* kind : {&api::kService, &api::kEndpointSlice})
     api::for_each(client_.state(), *kind, {}, [this](const api::ObjectRef& each) { add(each); });
 }

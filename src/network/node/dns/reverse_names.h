@@ -12,10 +12,9 @@
 
 namespace coracle::proxy {
 
-class ReverseNames final : api::Feed {
+class ReverseNames final {
  public:
   explicit ReverseNames(api::Client& client) : client_(client) {}
-  ~ReverseNames();
   ReverseNames(const ReverseNames&) = delete;
   ReverseNames& operator=(const ReverseNames&) = delete;
 
@@ -23,7 +22,7 @@ class ReverseNames final : api::Feed {
   std::vector<std::string> names_of(const Ip& address, bool only_headless);
 
  private:
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void build();
   void add(const api::ObjectRef& object);
   void remove(const api::ObjectRef& object);
@@ -31,6 +30,7 @@ class ReverseNames final : api::Feed {
   api::Client& client_;
   bool built_ = false;
   std::multimap<Ip, api::Key> owners_;
+  Handle subscription_;
 };
 
 // The name of an endpoint inside its Service: its hostname, or its address with dashes.

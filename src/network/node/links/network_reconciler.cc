@@ -93,13 +93,9 @@ NetworkReconciler::NetworkReconciler(const NetworkPorts& ports,
       listener_(listener),
       retry_(ports.clock.timer(*this)) {}
 
-NetworkReconciler::~NetworkReconciler() {
-  if (client_ != nullptr) client_->unsubscribe(*this);
-}
-
 void NetworkReconciler::follow_service_ranges(api::Client& client) {
   client_ = &client;
-  client.subscribe(*this);
+  subscription_ += client.subscribe({this, &NetworkReconciler::on_change});
   retry_->arm(ports_.clock.now());
 }
 

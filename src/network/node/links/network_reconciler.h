@@ -44,7 +44,7 @@ uint32_t smallest_mtu(const Networks& pods);
 // What an operator is told about a chain that HostNetwork::find_forward_drop() named.
 std::string forward_drop_remedy(const std::string& bridge);
 
-class NetworkReconciler final : port::Alarm, api::Feed {
+class NetworkReconciler final : port::Alarm {
  public:
   class Listener {
    public:
@@ -55,7 +55,6 @@ class NetworkReconciler final : port::Alarm, api::Feed {
   };
 
   NetworkReconciler(const NetworkPorts& ports, NetworkOptions options, Listener& listener);
-  ~NetworkReconciler();
   NetworkReconciler(const NetworkReconciler&) = delete;
   NetworkReconciler& operator=(const NetworkReconciler&) = delete;
 
@@ -74,7 +73,7 @@ class NetworkReconciler final : port::Alarm, api::Feed {
   Result<> remove_former_gateways(const port::LinkState& bridge);
   Result<> repair_routes(const port::NetworkState& state, NetworkStatus& status);
   Result<> repair_added_routes(const port::NetworkState& state, NetworkStatus& status);
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void repair_pods(const port::NetworkState& state, NetworkStatus& status);
   std::vector<Cidr> pod_ranges() const;  // of the cluster
   void check_host(const port::NetworkState& state, NetworkStatus& status);
@@ -87,6 +86,7 @@ class NetworkReconciler final : port::Alarm, api::Feed {
   NetworkStatus status_;
   std::vector<Ip> host_addresses_;
   std::unique_ptr<port::Timer> retry_;
+  Handle subscription_;
 };
 
 // Keeps the first reason, and joins the messages.

@@ -35,16 +35,11 @@ PolicyEnforcer::PolicyEnforcer(const Context& context, EnforcerOptions options)
     : context_(context),
       options_(std::move(options)),
       retry_(context.clock.timer(*this)) {
-  context_.client.subscribe(*this);
-  if (&context_.peers != &context_.client) context_.peers.subscribe(*this);
+  subscription_ += context_.client.subscribe({this, &PolicyEnforcer::on_change});
+  if (&context_.peers != &context_.client)
+    subscription_ += context_.peers.subscribe({this, &PolicyEnforcer::on_change});
   read_policies();
   context_.clock.at_turn_end(*this);  // also with none: an earlier daemon may have left tables
-}
-
-PolicyEnforcer::~PolicyEnforcer() {
-  context_.client.unsubscribe(*this);
-  if (&context_.peers != &context_.client) context_.peers.unsubscribe(*this);
-  context_.clock.cancel_turn_end(*this);
 }
 
 // A damaged policy might have denied anything in its namespace.
@@ -139,7 +134,7 @@ void PolicyEnforcer::repair() {
 }
 
 Result<> PolicyEnforcer::sync() {
-  context_.clock.cancel_turn_end(*this);
+  cancel_turn_end();
   retry_->disarm();
   pacer_.pause(kPausePerAddress * static_cast<int64_t>(remote_pods_.members().size()));
   if (!damage_.empty()) read_policies();

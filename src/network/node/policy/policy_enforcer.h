@@ -25,7 +25,7 @@ struct EnforcerOptions {
   bool has_ip6 = false;
 };
 
-class PolicyEnforcer final : api::Feed, api::Visitor, port::TurnEnd, port::Alarm {
+class PolicyEnforcer final : api::Visitor, port::TurnEnd, port::Alarm {
  public:
   struct Context {
     api::Client& client;  // has the NetworkPolicies and this node's Pods
@@ -38,7 +38,6 @@ class PolicyEnforcer final : api::Feed, api::Visitor, port::TurnEnd, port::Alarm
 
   // Reads the policies, and applies them at the end of the turn.
   PolicyEnforcer(const Context& context, EnforcerOptions options);
-  ~PolicyEnforcer();
   PolicyEnforcer(const PolicyEnforcer&) = delete;
   PolicyEnforcer& operator=(const PolicyEnforcer&) = delete;
 
@@ -48,7 +47,7 @@ class PolicyEnforcer final : api::Feed, api::Visitor, port::TurnEnd, port::Alarm
   const std::string& problem() const { return problem_; }  // empty: none
 
  private:
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_turn_end() override;
   bool visit(const api::ObjectRef& pod) override;
   void on_alarm(port::Timer&) override { static_cast<void>(sync()); }
@@ -73,6 +72,7 @@ class PolicyEnforcer final : api::Feed, api::Visitor, port::TurnEnd, port::Alarm
   std::string problem_;
   api::Pacer pacer_{context_.clock, *this};  // for changes of peers
   std::unique_ptr<port::Timer> retry_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::proxy

@@ -47,15 +47,13 @@ HealthServer::HealthServer(const Context& context, HealthOptions options)
     ports_[status] =
         std::make_unique<Port>(server_, port::Endpoint{"127.0.0.1", api::kProxyStatusPort});
   }
-  context_.client.subscribe(*this);
+  subscription_ += context_.client.subscribe({this, &HealthServer::on_change});
   api::for_each(context_.client.state(), api::kService, {},
                 [this](const api::ObjectRef& service) { take_service(*service, false); });
   listen();
 }
 
-HealthServer::~HealthServer() {
-  context_.client.unsubscribe(*this);
-}
+HealthServer::~HealthServer() = default;
 
 void HealthServer::on_change(const api::Change& change) {
   if (&change.after->kind() != &api::kService) return;

@@ -19,7 +19,7 @@ struct HealthOptions {
   port::Endpoint at;  // of /healthz; port 0: it is not served, and neither is /proxyMode
 };
 
-class HealthServer final : api::Feed, http::Site, port::Alarm {
+class HealthServer final : http::Site, port::Alarm {
  public:
   struct Context {
     api::Client& client;
@@ -37,7 +37,7 @@ class HealthServer final : api::Feed, http::Site, port::Alarm {
  private:
   class Port;
 
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_alarm(port::Timer& timer) override;
   void take_service(const api::Object& service, bool is_gone);
   void listen();
@@ -52,6 +52,7 @@ class HealthServer final : api::Feed, http::Site, port::Alarm {
   http::Server server_;
   std::map<ServiceName, std::unique_ptr<Port>> ports_;  // without a namespace: the proxy's own
   std::unique_ptr<port::Timer> listen_again_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::proxy

@@ -67,14 +67,9 @@ ServiceProxy::ServiceProxy(api::Client& client,
   }
 }
 
-ServiceProxy::~ServiceProxy() {
-  if (started_) client_.unsubscribe(*this);
-  clock_.cancel_turn_end(*this);
-}
-
 void ServiceProxy::start() {
   started_ = true;
-  client_.subscribe(*this);
+  subscription_ += client_.subscribe({this, &ServiceProxy::on_change});
   slices_.load(client_.state());
   added_cidrs_ = api::added_service_ranges(client_.state());
   learn_node();

@@ -35,13 +35,12 @@ struct ProxyOptions {
   std::optional<Ip> api_vip = {};
 };
 
-class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
+class ServiceProxy final : port::TurnEnd, port::Alarm {
  public:
   ServiceProxy(api::Client& client,
                port::Clock& clock,
                port::PacketFilter& filter,
                ProxyOptions options);
-  ~ServiceProxy();
   ServiceProxy(const ServiceProxy&) = delete;
   ServiceProxy& operator=(const ServiceProxy&) = delete;
 
@@ -70,7 +69,7 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
     std::vector<Ip> addresses;
   };
 
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
   void mark(ServiceName service);
@@ -108,6 +107,7 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   Wall last_update_;
   bool started_ = false;
   bool applies_all_ = true;  // at the end of this turn, not only what has changed
+  Handle subscription_;
 };
 
 }  // namespace coracle::proxy

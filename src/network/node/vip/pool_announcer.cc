@@ -18,14 +18,9 @@ PoolAnnouncer::PoolAnnouncer(api::Client& client,
       clock_(context.clock),
       node_name_(std::move(node_name)),
       announcer_(context) {
-  client_.subscribe(*this);
+  subscription_ += client_.subscribe({this, &PoolAnnouncer::on_change});
   api::for_each(client_.state(), api::kService, {},
                 [this](const api::ObjectRef& service) { take_service(*service, false); });
-}
-
-PoolAnnouncer::~PoolAnnouncer() {
-  client_.unsubscribe(*this);
-  clock_.cancel_turn_end(*this);
 }
 
 void PoolAnnouncer::on_change(const api::Change& change) {

@@ -9,13 +9,12 @@
 
 namespace coracle::proxy {
 
-class PoolAnnouncer final : api::Feed, port::TurnEnd {
+class PoolAnnouncer final : port::TurnEnd {
  public:
   PoolAnnouncer(api::Client& client,
                 const SliceIndex& slices,
                 const VipAnnouncer::Context& context,
                 std::string node_name);
-  ~PoolAnnouncer();
   PoolAnnouncer(const PoolAnnouncer&) = delete;
   PoolAnnouncer& operator=(const PoolAnnouncer&) = delete;
 
@@ -29,7 +28,7 @@ class PoolAnnouncer final : api::Feed, port::TurnEnd {
     bool is_local = false;  // externalTrafficPolicy
   };
 
-  void on_change(const api::Change& change) override;
+  void on_change(const api::Change& change);
   void on_turn_end() override;
   void take_service(const api::Object& service, bool is_gone);
   bool is_excluded() const;
@@ -41,6 +40,7 @@ class PoolAnnouncer final : api::Feed, port::TurnEnd {
   const std::string node_name_;
   std::map<ServiceName, Pooled> services_;
   VipAnnouncer announcer_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::proxy

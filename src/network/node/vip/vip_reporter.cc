@@ -17,13 +17,8 @@ VipReporter::VipReporter(api::Client& client,
       node_name_(std::move(node_name)),
       annotation_(annotation),
       timer_(clock.timer(*this)) {
-  client_.subscribe(*this);
+  subscription_ += client_.subscribe({this, &VipReporter::on_change});
   schedule();
-}
-
-VipReporter::~VipReporter() {
-  client_.unsubscribe(*this);
-  client_.forget(*this);
 }
 
 void VipReporter::set_holding(const Ip& address, bool holds) {
@@ -38,7 +33,7 @@ void VipReporter::on_change(const api::Change& change) {
   if (&change.after->kind() == &api::kNode && change.after->name() == node_name_) schedule();
 }
 
-void VipReporter::on_answer(uint64_t, Result<api::ObjectRef>) {
+void VipReporter::on_answer(Result<api::ObjectRef>) {
   is_writing_ = false;
   schedule();
 }
@@ -75,7 +70,7 @@ void VipReporter::on_alarm(port::Timer&) {
   call.body = json::write(patch);
   is_writing_ = true;
   not_before_ = clock_.now() + kInterval;
-  client_.submit(std::move(call), *this, 0);
+  calls_ += client_.submit(std::move(call), {this, &VipReporter::on_answer});
 }
 
 }  // namespace coracle::proxy

@@ -13,7 +13,7 @@
 
 namespace coracle::proxy {
 
-class VipReporter final : api::Feed, api::Caller, port::Alarm {
+class VipReporter final : port::Alarm {
  public:
   // Between two writes, so that an address that keeps moving does not wear the flash.
   static constexpr Duration kInterval = seconds(10);
@@ -22,15 +22,14 @@ class VipReporter final : api::Feed, api::Caller, port::Alarm {
               port::Clock& clock,
               std::string node_name,
               std::string_view annotation);
-  ~VipReporter();
   VipReporter(const VipReporter&) = delete;
   VipReporter& operator=(const VipReporter&) = delete;
 
   void set_holding(const Ip& address, bool holds);
 
  private:
-  void on_change(const api::Change& change) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_change(const api::Change& change);
+  void on_answer(Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
   std::string value() const;
   bool needs_write() const;
@@ -44,6 +43,8 @@ class VipReporter final : api::Feed, api::Caller, port::Alarm {
   bool is_writing_ = false;
   Mono not_before_;
   std::unique_ptr<port::Timer> timer_;
+  Handle calls_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::proxy

@@ -31,13 +31,8 @@ NodeKey::NodeKey(const Context& context, std::string node_name, const std::strin
       node_name_(std::move(node_name)),
       path_(data_dir + "/wireguard.json"),
       timer_(context.clock.timer(*this)) {
-  context_.client.subscribe(*this);
+  subscription_ += context_.client.subscribe({this, &NodeKey::on_change});
   load();
-}
-
-NodeKey::~NodeKey() {
-  context_.client.unsubscribe(*this);
-  context_.client.forget(*this);
 }
 
 std::optional<pki::X25519Key> NodeKey::private_key() const {
@@ -150,11 +145,11 @@ void NodeKey::write_record(const api::WireGuardRecord& record) {
   call.key = {&api::kNode, {}, node_name_};
   call.body = json::write(tree.root());
   is_writing_ = true;
-  context_.client.submit(std::move(call), *this, 0);
+  calls_ += context_.client.submit(std::move(call), {this, &NodeKey::on_answer});
 }
 
 // A server that is out of reach is reported elsewhere.
-void NodeKey::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void NodeKey::on_answer(Result<api::ObjectRef> answer) {
   is_writing_ = false;
   if (answer) return continue_after({});
   const Code code = answer.error().code;

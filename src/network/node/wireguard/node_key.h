@@ -18,7 +18,7 @@
 
 namespace coracle::node {
 
-class NodeKey final : api::Feed, api::Caller, port::Alarm {
+class NodeKey final : port::Alarm {
  public:
   static constexpr Duration kLife = minutes(90 * 24 * 60);
 
@@ -39,7 +39,6 @@ class NodeKey final : api::Feed, api::Caller, port::Alarm {
   };
 
   NodeKey(const Context& context, std::string node_name, const std::string& data_dir);
-  ~NodeKey();
   NodeKey(const NodeKey&) = delete;
   NodeKey& operator=(const NodeKey&) = delete;
 
@@ -56,8 +55,8 @@ class NodeKey final : api::Feed, api::Caller, port::Alarm {
     std::string request;  // a digest of the device's identity and the last request to rotate
   };
 
-  void on_change(const api::Change& change) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_change(const api::Change& change);
+  void on_answer(Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
   void load();
   Result<> parse(std::string_view text);
@@ -77,6 +76,8 @@ class NodeKey final : api::Feed, api::Caller, port::Alarm {
   Backoff backoff_{milliseconds(500), seconds(10)};
   std::unique_ptr<port::Timer> timer_;
   port::JobHandle job_;
+  Handle calls_;
+  Handle subscription_;
 };
 
 }  // namespace coracle::node

@@ -14,10 +14,6 @@ std::string unique_name_of(const VolumeMount& mount) {
 
 }  // namespace
 
-CsiVolumes::~CsiVolumes() {
-  node_.ports.clock.cancel_turn_end(*this);
-}
-
 void CsiVolumes::start() {
   if (owns_directory_ && node_.disk.stat(node_.options.kubelet_directory + "/plugins_registry"))
     activate();

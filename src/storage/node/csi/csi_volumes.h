@@ -27,7 +27,6 @@ class CsiVolumes final : public VolumeDriver, CsiPluginListener, port::TurnEnd {
         files_(files),
         devices_(devices),
         owns_directory_(owns_directory) {}
-  ~CsiVolumes() override;
 
   bool handles(std::string_view) const override { return true; }
   void restore(const VolumeMount& mount) override { volume_of(mount).restore(mount); }

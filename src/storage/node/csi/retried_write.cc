@@ -8,16 +8,12 @@ RetriedWrite::RetriedWrite(const NodeContext& node, port::TurnEnd& owner)
       owner_(owner),
       timer_(node.ports.clock.timer(*this)) {}
 
-RetriedWrite::~RetriedWrite() {
-  node_.client.forget(*this);
-}
-
 void RetriedWrite::submit(api::Call call) {
   is_pending_ = true;
-  node_.client.submit(std::move(call), *this, 0);
+  calls_ += node_.client.submit(std::move(call), {this, &RetriedWrite::on_answer});
 }
 
-void RetriedWrite::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void RetriedWrite::on_answer(Result<api::ObjectRef> answer) {
   is_pending_ = false;
   if (answer) {
     failure_.reset();

@@ -13,11 +13,10 @@
 
 namespace coracle::node {
 
-class RetriedWrite final : api::Caller, port::Alarm {
+class RetriedWrite final : port::Alarm {
  public:
   // `owner` runs when the next write may be submitted.
   RetriedWrite(const NodeContext& node, port::TurnEnd& owner);
-  ~RetriedWrite();
   RetriedWrite(const RetriedWrite&) = delete;
   RetriedWrite& operator=(const RetriedWrite&) = delete;
 
@@ -26,7 +25,7 @@ class RetriedWrite final : api::Caller, port::Alarm {
   std::optional<Code> failure() const { return failure_; }  // of the last write
 
  private:
-  void on_answer(uint64_t, Result<api::ObjectRef> answer) override;
+  void on_answer(Result<api::ObjectRef> answer);
   void on_alarm(port::Timer&) override;
 
   const NodeContext& node_;
@@ -36,6 +35,7 @@ class RetriedWrite final : api::Caller, port::Alarm {
   bool is_pending_ = false;
   std::optional<Code> failure_;
   RetryErrorLog error_log_;
+  Handle calls_;
 };
 
 }  // namespace coracle::node

@@ -40,10 +40,6 @@ NodeVolumes::NodeVolumes(NodeContext& node, LocalVolumeUsers& users)
       users_(users),
       save_retry_(node.ports.clock.timer(*this)) {}
 
-NodeVolumes::~NodeVolumes() {
-  node_.ports.clock.cancel_turn_end(*this);
-}
-
 VolumeDriver* NodeVolumes::driver_of(const VolumeMount& mount) const {
   for (const auto& driver : drivers_) {
     if (driver->handles(mount.driver)) return driver.get();

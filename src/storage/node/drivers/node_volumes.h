@@ -20,7 +20,6 @@ namespace coracle::node {
 class NodeVolumes final : port::TurnEnd, port::Alarm {
  public:
   NodeVolumes(NodeContext& node, LocalVolumeUsers& users);
-  ~NodeVolumes();
   NodeVolumes(const NodeVolumes&) = delete;
   NodeVolumes& operator=(const NodeVolumes&) = delete;
 

@@ -40,10 +40,6 @@ KeptData::KeptData(NodeContext& node)
       timer_(node.ports.clock.timer(*this)),
       queue_(node.ports.queues.create("kept-data", port::Priority::kLow)) {}
 
-KeptData::~KeptData() {
-  node_.client.forget(*this);
-}
-
 void KeptData::look_at_all() {
   needs_strays_ = true;
   on_data_kept();
@@ -150,11 +146,11 @@ void KeptData::report(const StrayCopy& copy) {
   call.key = {&api::kPersistentVolume, {}, copy.owner.volume};
   call.body = json::write(tree.root());
   call.expected_version = volume->version();
-  node_.client.submit(std::move(call), *this, 0);
+  calls_ += node_.client.submit(std::move(call), {this, &KeptData::on_answer});
 }
 
 // Servers of release 0.2.0 forbid the offer, and the Event then says what to do.
-void KeptData::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void KeptData::on_answer(Result<api::ObjectRef> answer) {
   if (answer || answer.error().code == Code::kForbidden) return;
   reported_.clear();
   needs_strays_ = true;

@@ -15,10 +15,9 @@
 
 namespace coracle::node {
 
-class KeptData final : port::Alarm, api::Caller {
+class KeptData final : port::Alarm {
  public:
   explicit KeptData(NodeContext& node);
-  ~KeptData();
   KeptData(const KeptData&) = delete;
   KeptData& operator=(const KeptData&) = delete;
 
@@ -38,7 +37,7 @@ class KeptData final : port::Alarm, api::Caller {
   void on_swept(const SweepOutcome& outcome);
   void report(const StrayCopy& copy);
   void on_alarm(port::Timer&) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(Result<api::ObjectRef> answer);
 
   NodeContext& node_;
   const std::unique_ptr<port::Timer> timer_;
@@ -54,6 +53,7 @@ class KeptData final : port::Alarm, api::Caller {
   std::set<std::string> being_swept_;  // those of the sweep that runs
   std::map<std::string, std::string> reported_;  // the last message about each stray directory
   port::JobHandle job_;
+  Handle calls_;
 };
 
 }  // namespace coracle::node

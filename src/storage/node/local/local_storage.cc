@@ -179,7 +179,7 @@ void LocalStorage::submit_patch(const api::Object& volume, json::Node patch) {
   call.key = {&api::kPersistentVolume, {}, std::string(volume.name())};
   call.body = json::write(patch);
   call.expected_version = volume.version();
-  client_.submit(std::move(call), *this, 0);
+  calls_ += client_.submit(std::move(call), {this, &LocalStorage::on_answer});
 }
 
 void LocalStorage::removed(const std::string& name, const Result<>& outcome) {
@@ -215,7 +215,7 @@ void LocalStorage::release(const std::string& name) {
 }
 
 // One at a time would do as well; whatever was refused is looked at again.
-void LocalStorage::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void LocalStorage::on_answer(Result<api::ObjectRef> answer) {
   if (answer) {
     if (!*answer) return;
     const std::string name((*answer)->name());

@@ -22,10 +22,9 @@
 
 namespace coracle::node {
 
-class LocalStorage final : api::Caller, port::Alarm {
+class LocalStorage final : port::Alarm {
  public:
   LocalStorage(NodeContext& node, const NodeVolumes& volumes, KeptData& kept);
-  ~LocalStorage() { client_.forget(*this); }
   LocalStorage(const LocalStorage&) = delete;
   LocalStorage& operator=(const LocalStorage&) = delete;
 
@@ -48,7 +47,7 @@ class LocalStorage final : api::Caller, port::Alarm {
   void submit_patch(const api::Object& volume, json::Node patch);
   void removed(const std::string& name, const Result<>& outcome);
   void release(const std::string& name);
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
 
   NodeContext& node_;
@@ -61,6 +60,7 @@ class LocalStorage final : api::Caller, port::Alarm {
   Backoff in_use_backoff_{seconds(1), minutes(5)};
   RetryErrorLog error_log_;
   port::JobHandle jobs_;
+  Handle calls_;
 };
 
 }  // namespace coracle::node

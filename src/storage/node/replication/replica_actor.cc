@@ -82,10 +82,6 @@ ReplicaActor::ReplicaActor(NodeContext& node,
   choose_address();
 }
 
-ReplicaActor::~ReplicaActor() {
-  node_.client.forget(*this);
-}
-
 void ReplicaActor::see(api::ObjectRef volume) {
   const int64_t pair = record_ ? record_->newest_id() : -1;
   volume_ = std::move(volume);
@@ -386,10 +382,10 @@ void ReplicaActor::submit(api::Call call) {
   is_proposing_ = true;
   state_.is_confirmed = false;
   state_.has_open_proposal = true;
-  node_.client.submit(std::move(call), *this, 0);
+  calls_ += node_.client.submit(std::move(call), {this, &ReplicaActor::on_answer});
 }
 
-void ReplicaActor::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void ReplicaActor::on_answer(Result<api::ObjectRef> answer) {
   is_proposing_ = false;
   node_.ports.clock.at_turn_end(owner_);
   Attempts& tried = attempts(ReplicaStep::kPropose);

@@ -20,7 +20,7 @@
 
 namespace coracle::node {
 
-class ReplicaActor final : api::Caller {
+class ReplicaActor final {
  public:
   // `owner` runs after each change, and calls step().
   ReplicaActor(NodeContext& node,
@@ -29,7 +29,6 @@ class ReplicaActor final : api::Caller {
                port::BlockDevices& devices,
                const std::string& volume,
                port::TurnEnd& owner);
-  ~ReplicaActor();
   ReplicaActor(const ReplicaActor&) = delete;
   ReplicaActor& operator=(const ReplicaActor&) = delete;
 
@@ -74,7 +73,7 @@ class ReplicaActor final : api::Caller {
   void finish(ReplicaStep step, const Result<>& outcome);
   api::Call proposal_call(api::ReplicationRecord proposal) const;
   void submit(api::Call call);
-  void on_answer(uint64_t, Result<api::ObjectRef> answer) override;
+  void on_answer(Result<api::ObjectRef> answer);
 
   NodeContext& node_;
   NodeVolumes& volumes_;
@@ -105,6 +104,7 @@ class ReplicaActor final : api::Caller {
   port::JobHandle device_job_;
   port::JobHandle file_system_job_;
   port::JobHandle statistics_job_;
+  Handle calls_;
 };
 
 }  // namespace coracle::node

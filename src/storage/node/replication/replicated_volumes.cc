@@ -43,10 +43,6 @@ ReplicatedVolumes::ReplicatedVolumes(NodeContext& node,
       filter_(filter),
       poll_(node.ports.clock.timer(*this)) {}
 
-ReplicatedVolumes::~ReplicatedVolumes() {
-  node_.ports.clock.cancel_turn_end(*this);
-}
-
 ReplicaActor& ReplicatedVolumes::actor_of(const std::string& volume) {
   std::unique_ptr<ReplicaActor>& actor = actors_[volume];
   port::TurnEnd& owner = *this;

@@ -19,7 +19,6 @@ class ReplicatedVolumes final : public VolumeDriver, port::TurnEnd, port::Alarm 
                     KeptData& kept,
                     port::BlockDevices& devices,
                     port::ReplicationFilter& filter);
-  ~ReplicatedVolumes() override;
 
   bool handles(std::string_view driver) const override { return driver == api::kReplicatedDriver; }
   void restore(const VolumeMount& mount) override;

@@ -101,7 +101,9 @@ void Tokens::ask(size_t index, json::Node pod) {
   call.body = request_body(pod, texts_[index].wanted);
   states_[index].pending = true;
   states_[index].request_stale = false;
-  client_.submit(std::move(call), *this, index);
+  calls_ += client_.submit(std::move(call), [this, token = index](Result<api::ObjectRef> answer) {
+    on_answer(token, std::move(answer));
+  });
 }
 
 void Tokens::on_answer(uint64_t token, Result<api::ObjectRef> answer) {

@@ -23,7 +23,7 @@ class TokenListener {
   ~TokenListener() = default;
 };
 
-class Tokens final : api::Caller {
+class Tokens final {
  public:
   // With `is_metered`, a token that the server has made valid for a year is renewed once a day.
   Tokens(api::Client& client, port::Clock& clock, TokenListener& listener, bool is_metered)
@@ -31,7 +31,6 @@ class Tokens final : api::Caller {
         clock_(clock),
         listener_(listener),
         is_metered_(is_metered) {}
-  ~Tokens() { client_.forget(*this); }
   Tokens(const Tokens&) = delete;
   Tokens& operator=(const Tokens&) = delete;
 
@@ -55,7 +54,7 @@ class Tokens final : api::Caller {
     bool request_stale = false;  // the last request is
     Mono ask_at;
   };
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
   void ask(size_t index, json::Node pod);
 
   api::Client& client_;
@@ -65,6 +64,7 @@ class Tokens final : api::Caller {
   std::vector<TokenText> texts_;  // text empty: not there yet
   std::vector<State> states_;     // parallel
   bool placeholders_ = false;
+  Handle calls_;
 };
 
 }  // namespace coracle::node

@@ -108,7 +108,7 @@ TEST_F(QuotaCountsTest, StoredObjectsCountOnceTowardsTheResidentTotal) {
   request->effect.text.resize((2 << 20) - stored->text().size());
   expect(resident.admit(parts, *request));
   // The store delivers a change at the end of the turn, when it may have been counted already.
-  state.feeds.back()->on_change({api::ChangeType::kAdded, stored->version(), {}, stored});
+  state.feeds.notify({api::ChangeType::kAdded, stored->version(), {}, stored});
   state.reads = 0;
   expect(resident.admit(parts, *request));
   EXPECT_EQ(state.reads, 0);

@@ -128,9 +128,11 @@ TEST_F(ResidentObjectsTest, AnObjectThatIsBeingDeletedGrowsOnlyIntoAReserve) {
 }
 
 TEST_F(ResidentObjectsTest, AControllerChangesALittleEvenBeyondTheReserve) {
-  struct Outcome final : api::Caller {
-    void on_answer(uint64_t, Result<api::ObjectRef> answer) override { is_accepted = bool{answer}; }
+  struct Outcome final {
+    void on_answer(Result<api::ObjectRef> answer) { is_accepted = bool{answer}; }
     bool is_accepted = false;
+    Callback<Result<api::ObjectRef>> callback() { return {this, &Outcome::on_answer}; }
+    Handle handle;
   } outcome;
   bench_.budget.request_bytes_max = budget::request_bytes_max(128 << 20);
   ASSERT_EQ(fill(path("default", "roles")), 25);
@@ -141,7 +143,7 @@ TEST_F(ResidentObjectsTest, AControllerChangesALittleEvenBeyondTheReserve) {
     call.key = {&api::kRole, "default", "o0"};
     call.body =
         join({R"({"metadata":{"annotations":{"a":")", std::string(250'000 + bytes, 'a'), "\"}}}"});
-    controller.submit(std::move(call), outcome, 0);
+    outcome.handle += controller.submit(std::move(call), outcome.callback());
     bench_.settle();
     return outcome.is_accepted;
   };

@@ -10,10 +10,9 @@ namespace {
 
 const std::vector<std::string> kNoGroups;
 
-struct Waits final : api::Caller {
-  void on_answer(uint64_t given, Result<api::ObjectRef> answer) override {
+struct Waits final {
+  void on_answer(Result<api::ObjectRef> answer) {
     ++count;
-    token = given;
     if (answer) {
       object = *answer;
     } else {
@@ -21,9 +20,10 @@ struct Waits final : api::Caller {
     }
   }
   int count = 0;
-  uint64_t token = 0;
   api::ObjectRef object;
   Error error;
+  Callback<Result<api::ObjectRef>> callback() { return {this, &Waits::on_answer}; }
+  Handle handle;
 };
 
 std::string bob_token(Bench& bench, std::string_view spec = "{}") {
@@ -526,16 +526,15 @@ TEST(LocalClient, WritesAsItsUserAndHearsLater) {
   api::Call call;
   call.key = {&api::kConfigMap, "default", "a"};
   call.body = config_map("a");
-  controllers.submit(call, made, 7);
+  made.handle += controllers.submit(call, made.callback());
   EXPECT_EQ(made.count, 0);
   bench.settle();
   ASSERT_EQ(made.count, 1);
-  EXPECT_EQ(made.token, 7u);
   ASSERT_TRUE(made.object) << made.error.message;
   EXPECT_EQ(made.object->name(), "a");
 
   Waits refused;
-  scheduler.submit(call, refused, 8);
+  refused.handle += scheduler.submit(call, refused.callback());
   EXPECT_EQ(refused.count, 0);
   bench.settle();
   EXPECT_EQ(refused.error.code, Code::kForbidden);
@@ -544,7 +543,7 @@ TEST(LocalClient, WritesAsItsUserAndHearsLater) {
   call.verb = api::CallVerb::kMergePatch;
   call.body = R"({"data":{"v":"2"}})";
   call.expected_version = made.object->version() + 1;
-  controllers.submit(call, stale, 9);
+  stale.handle += controllers.submit(call, stale.callback());
   bench.settle();
   EXPECT_EQ(stale.error.code, Code::kConflict);
 
@@ -552,7 +551,7 @@ TEST(LocalClient, WritesAsItsUserAndHearsLater) {
   call.verb = api::CallVerb::kDelete;
   call.expected_version = 0;
   call.expected_uid = std::string(made.object->uid());
-  controllers.submit(call, gone, 10);
+  gone.handle += controllers.submit(call, gone.callback());
   bench.settle();
   ASSERT_TRUE(gone.object) << gone.error.message;
   EXPECT_EQ(gone.object->name(), "a");
@@ -566,7 +565,7 @@ TEST(LocalClient, GetsATokenInsideItsAccount) {
   call.key = {&api::kServiceAccount, "default", "default"};
   call.subresource = api::Subresource::kToken;
   call.body = R"({"spec":{"expirationSeconds":3607}})";
-  client.submit(call, caller, 1);
+  caller.handle += client.submit(call, caller.callback());
   bench.settle();
   ASSERT_TRUE(caller.object) << caller.error.message;
   json::Tree tree;
@@ -626,8 +625,8 @@ TEST(LocalClient, ForgetsTheOneWhoLeaves) {
   api::Call call;
   call.key = {&api::kConfigMap, "default", "a"};
   call.body = config_map("a");
-  client.submit(call, caller, 1);
-  client.forget(caller);
+  caller.handle += client.submit(call, caller.callback());
+  caller.handle.cancel();
   bench.settle();
   EXPECT_EQ(caller.count, 0);
   EXPECT_EQ(bench.get(join({kMaps, "/a"}))->status, 200);

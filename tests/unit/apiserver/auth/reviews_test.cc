@@ -280,15 +280,17 @@ TEST_F(ReviewsTest, AServiceAccountSecretGetsATokenThatLastsAsLongAsItself) {
 }
 
 TEST_F(ReviewsTest, AComponentOfTheServerGetsTheAnswerAsAnObject) {
-  struct Receiver final : api::Caller {
-    void on_answer(uint64_t, Result<api::ObjectRef> answer) override { object = *answer; }
+  struct Receiver final {
+    void on_answer(Result<api::ObjectRef> answer) { object = *answer; }
     api::ObjectRef object;
+    Callback<Result<api::ObjectRef>> callback() { return {this, &Receiver::on_answer}; }
+    Handle handle;
   } caller;
   LocalClient client(*server, {"ann", groups});
   api::Call request;
   request.key.kind = &api::kTokenReviewKind;
   request.body = members_json("spec: {token: bad}");
-  client.submit(request, caller, 0);
+  caller.handle += client.submit(request, caller.callback());
   settle();
   ASSERT_TRUE(caller.object);
   json::Tree tree;

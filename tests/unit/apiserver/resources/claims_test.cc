@@ -203,9 +203,6 @@ TEST_F(ClaimsTest, AFreeAddressOfThePoolHasOneOwnerWhoeverWritesIt) {
 }
 
 TEST_F(ClaimsTest, DuplicatesOfAnEarlierReleaseAreRepaired) {
-  struct Ignored final : store::Waiter {
-    void on_outcome(Result<api::Change>) override {}
-  } ignored;
   const std::string spec = R"("clusterIP":"10.43.9.9","ports":[{"port":80,"nodePort":30080}])";
   ASSERT_EQ(create(leader_, kServices,
                    R"({"metadata":{"name":"one"},"spec":{"type":"NodePort",)" + spec + "}}"),
@@ -215,7 +212,8 @@ TEST_F(ClaimsTest, DuplicatesOfAnEarlierReleaseAreRepaired) {
        {std::pair(&api::kService, "default"), std::pair(&api::kNode, "")}) {
     std::string text(group_.store(leader_).get(*kind, ns, "one")->text());
     text.replace(text.find("\"one\""), 5, "\"two\"");
-    group_.store(leader_).propose({store::Operation::kPut, kind, ns, "two", text}, ignored);
+    static_cast<void>(
+        group_.store(leader_).propose({store::Operation::kPut, kind, ns, "two", text}, {}));
   }
   world_.run_for(seconds(1));
   kill_and_start(follower_);

@@ -13,22 +13,19 @@ constexpr std::string_view kMetrics = "/apis/metrics.k8s.io/v1beta1";
 
 class Agents final : public api::Usages {
  public:
-  void ask_usage(const std::string& node, api::UsageSink& sink, uint64_t token) override {
-    asked.push_back({node, &sink, token});
-  }
-  void forget(api::UsageSink& sink) override {
-    std::erase_if(asked, [&](const Question& each) { return each.sink == &sink; });
+  Handle ask_usage(const std::string& node, Callback<Result<api::NodeUsage>> done) override {
+    asked.push_back({node, std::move(done)});
+    return asked.back().done.handle();
   }
   void answer(Result<api::NodeUsage> usage) {
-    const Question question = asked.front();
+    Question question = std::move(asked.front());
     asked.erase(asked.begin());
-    question.sink->on_usage(question.token, std::move(usage));
+    question.done.complete(std::move(usage));
   }
 
   struct Question {
     std::string node;
-    api::UsageSink* sink;
-    uint64_t token;
+    Callback<Result<api::NodeUsage>> done;
   };
   std::vector<Question> asked;
 };
@@ -126,7 +123,8 @@ TEST(Usage, AClientThatLeavesIsForgotten) {
   auto all = world.bench.begin({.path = join({kMetrics, "/nodes"})});
   ASSERT_EQ(world.agents.asked.size(), 2u);
   world.bench.server->on_gone(*all);
-  EXPECT_TRUE(world.agents.asked.empty());
+  for (const Agents::Question& question : world.agents.asked)
+    EXPECT_FALSE(question.done.is_pending());
 }
 
 TEST(RuntimeClass, NamesARuntimeAndWhatItCosts) {

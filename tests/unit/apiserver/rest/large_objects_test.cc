@@ -41,7 +41,6 @@ TEST(LargeObjects, AreReadOneATurnHoweverLittleIsSent) {
     TurnCounter counter(bench.machine.clock(), *answer, end);
     bench.machine.clock().at_turn_end(counter);
     bench.world.run_until([&] { return answer->finished; }, seconds(30));
-    bench.machine.clock().cancel_turn_end(counter);
     EXPECT_TRUE(counter.is_done()) << query << answer->body.substr(0, 200);
     return counter.turns;
   };

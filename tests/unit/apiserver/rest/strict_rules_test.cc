@@ -26,17 +26,17 @@ std::string template_with(std::string_view volumes) {
 
 // As a controller, and so as an earlier release did for any client.
 void store_template(Bench& bench, std::string_view volumes) {
-  struct : api::Caller {
-    void on_answer(uint64_t, Result<api::ObjectRef> answer) override {
-      is_stored = answer.has_value();
-    }
+  struct Receiver {
+    void on_answer(Result<api::ObjectRef> answer) { is_stored = answer.has_value(); }
     bool is_stored = false;
+    Callback<Result<api::ObjectRef>> callback() { return {this, &Receiver::on_answer}; }
+    Handle handle;
   } caller;
   LocalClient client(*bench.server, {"controller", {"system:masters"}});
   api::Call call;
   call.key = {&api::kPodTemplate, "default", "t"};
   call.body = template_with(volumes);
-  client.submit(std::move(call), caller, 0);
+  caller.handle += client.submit(std::move(call), caller.callback());
   bench.settle();
   ASSERT_TRUE(caller.is_stored);
 }

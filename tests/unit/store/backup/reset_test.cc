@@ -33,8 +33,9 @@ class Outage {
     for (int i = 0; i < writes; ++i) {
       const std::string name = "k" + std::to_string(i);
       Outcome outcome;
-      group.store(leader).propose(
-          {Operation::kPut, &api::kConfigMap, "d", name, config_map("d", name, "v"), 0}, outcome);
+      outcome.handle += group.store(leader).propose(
+          {Operation::kPut, &api::kConfigMap, "d", name, config_map("d", name, "v"), 0},
+          outcome.callback());
       world.run_until([&] { return outcome.count > 0; }, seconds(30));
       EXPECT_TRUE(outcome.ok());
       last_version = outcome.change ? outcome.change->version : 0;

@@ -89,8 +89,9 @@ TEST_F(DamageTest, DeletionsThatOutgrowTheRingGoOnWhenThereIsRoomAgain) {
   small.world.run_for(minutes(20));
   port_sim::SimDisk& disk = small.machine.disk();
   for (size_t i = 0; i < outcomes.size(); ++i)
-    small.store->propose({Operation::kDelete, &api::kConfigMap, "d", name(i), "", versions[i]},
-                         outcomes[i]);
+    outcomes[i].handle +=
+        small.store->propose({Operation::kDelete, &api::kConfigMap, "d", name(i), "", versions[i]},
+                             outcomes[i].callback());
   // Not sooner: a flush that finds the disk full is tried again by itself.
   const auto grows = [&] { return disk.stat(small.options.directory + "/log/2").has_value(); };
   ASSERT_TRUE(small.world.run_until(grows, seconds(5)));
@@ -125,7 +126,7 @@ TEST_F(DamageTest, ATornLastBatchIsCut) {
   disk.faults().power_off_at = disk.platter().operations() + 2;
   bench.world.run_for(seconds(1));
   EXPECT_EQ(lost->count == 1 && lost->ok(), false);
-  bench.store->forget(*lost);
+  lost->handle.cancel();
   bench.cut_power();
   ASSERT_TRUE(bench.open());
   EXPECT_EQ(bench.value_of("a"), "1");

@@ -245,13 +245,13 @@ TEST_F(HiddenRowsTest, APowerCutAtAnyStepOfARebuildLosesNothing) {
 TEST_F(HiddenRowsTest, ADamagedClaimAndItsOwnerAreNotCreatedAgain) {
   const auto create_claim = [&] {
     Outcome outcome;
-    bench.store->propose(
+    outcome.handle += bench.store->propose(
         {Operation::kPut, &api::kPersistentVolumeClaim, "d", "data",
          R"({"kind":"PersistentVolumeClaim","apiVersion":"v1","metadata":{"name":"data",)"
          R"("namespace":"d","uid":"qzjxqzjx","ownerReferences":[{"kind":"ConfigMap",)"
          R"("name":"owner","uid":"uid-owner"}]}})",
          0},
-        outcome);
+        outcome.callback());
     bench.settle(outcome);
     return outcome.ok();
   };
@@ -302,8 +302,9 @@ TEST(HiddenRowsInAGroupTest, TheOtherServersReplaceTheDatabase) {
   sim::StoreGroup group(world, 11);
   ASSERT_TRUE(group.grow(3));
   Outcome outcome;
-  group.leader()->store->propose(
-      {Operation::kPut, &api::kConfigMap, "d", "kept", config_map("d", "kept", "1"), 0}, outcome);
+  outcome.handle += group.leader()->store->propose(
+      {Operation::kPut, &api::kConfigMap, "d", "kept", config_map("d", "kept", "1"), 0},
+      outcome.callback());
   ASSERT_TRUE(world.run_until([&] { return outcome.ok(); }, seconds(10)));
   ASSERT_TRUE(group.settle_all());
   sim::StoreGroup::Peer& peer = *group.peers().back();

@@ -23,9 +23,10 @@ struct RotTest : ::testing::Test {
                  uint64_t expected) {
     Outcome outcome;
     const bool puts = operation == Operation::kPut;
-    group.leader()->store->propose({operation, &api::kConfigMap, "d", name,
-                                    puts ? config_map("d", name, value) : "", expected},
-                                   outcome);
+    outcome.handle +=
+        group.leader()->store->propose({operation, &api::kConfigMap, "d", name,
+                                        puts ? config_map("d", name, value) : "", expected},
+                                       outcome.callback());
     world.run_until([&] { return outcome.count > 0; }, seconds(60));
     return outcome.ok() ? outcome.change->version : 0;
   }
@@ -148,7 +149,7 @@ TEST_F(RotTest, ALeaderWithoutRoomHandsOverToOneThatHasSome) {
   EXPECT_NE(write(Operation::kPut, "more", "1", 0), 0u);
   EXPECT_TRUE(group.settle_all());
   sim::StoreGroup::Change back;
-  group.leader()->store->membership().transfer(old.id, back);
+  back.handle += group.leader()->store->membership().transfer(old.id, back.callback());
   ASSERT_TRUE(world.run_until([&] { return !moved(); }, seconds(5)));
   EXPECT_TRUE(world.run_until(moved, seconds(3))) << "it does not stay because it has led lately";
   disk.faults().capacity = UINT64_MAX;
@@ -175,7 +176,8 @@ TEST_F(RotTest, TheLeaderStaysWhileAllDisksAreFull) {
   ASSERT_EQ(term(), before);
 
   sim::StoreGroup::Change requested;
-  group.leader()->store->membership().transfer(follower().id, requested);
+  requested.handle +=
+      group.leader()->store->membership().transfer(follower().id, requested.callback());
   world.run_for(minutes(1));
   ASSERT_EQ(term(), before + 1) << "a new leader waits for the followers' reports";
 
@@ -196,7 +198,7 @@ TEST_F(RotTest, ALeaderWithADamagedRowLetsAnotherJudge) {
   ASSERT_TRUE(group.open(peer));
   ASSERT_TRUE(group.settle_all());
   sim::StoreGroup::Change asked;
-  group.leader()->store->membership().transfer(peer.id, asked);
+  asked.handle += group.leader()->store->membership().transfer(peer.id, asked.callback());
   ASSERT_TRUE(world.run_until([&] { return group.leader() == &peer; }, seconds(10)));
   EXPECT_EQ(write(Operation::kPut, "a", "2", version), 0u) << "it cannot know";
   ASSERT_TRUE(world.run_until([&] { return group.leader() != nullptr && group.leader() != &peer; },
@@ -217,17 +219,19 @@ TEST_F(RotTest, ARowThatNobodyReadsIsFoundAndWrittenAgain) {
   flip(rotten, state_file(rotten), "precious33");
   ASSERT_TRUE(group.open(rotten));
   ASSERT_TRUE(group.settle_all());
-  struct Told final : StandingListener {
-    void on_standing() override {}
-    void on_row_damaged(const std::string& key) override { keys.push_back(key); }
+  struct Told final {
+    void on_standing() {}
+    void on_row_damaged(const std::string& key) { keys.push_back(key); }
     std::vector<std::string> keys;
+    Callback<const std::string&> callback() { return {this, &Told::on_row_damaged}; }
+    Handle handle;
   } told;
-  rotten.store->membership().listen(told);
+  told.handle += rotten.store->membership().subscribe_to_damaged_rows(told.callback());
   for (int i = 0; i < 6; ++i) {
     rotten.store->vouch("n");
     world.run_for(minutes(1));
   }
-  rotten.store->membership().unlisten(told);
+  told.handle.cancel();
   EXPECT_EQ(told.keys, std::vector<std::string>{api::storage_key(api::kConfigMap, "d", "k33")});
   EXPECT_EQ(rotten.store->figures().damaged_rows, 1u);
   EXPECT_EQ(value(rotten, "k33"), "precious33");

@@ -27,7 +27,8 @@ struct SealingTest : ::testing::Test {
     Outcome outcome;
     const std::string text = join({R"({"kind":"Secret","apiVersion":"v1","metadata":{"name":")",
                                    name, R"(","namespace":"d"},"data":{"v":")", kCanary, R"("}})"});
-    group.store(at).propose({Operation::kPut, &api::kSecret, "d", name, text, expected}, outcome);
+    outcome.handle += group.store(at).propose(
+        {Operation::kPut, &api::kSecret, "d", name, text, expected}, outcome.callback());
     world.run_until([&] { return outcome.count > 0; }, seconds(60));
     return outcome.ok() ? outcome.change->version : 0;
   }

@@ -36,8 +36,8 @@ class SizeTest : public ::testing::Test {
     std::string text = config_map("d", "m0", value_);
     text.insert(text.find("},\"data\""), metadata);
     Outcome outcome;
-    bench_.store->propose({Operation::kPut, &api::kConfigMap, "d", "m0", text, versions_[0]},
-                          outcome);
+    outcome.handle += bench_.store->propose(
+        {Operation::kPut, &api::kConfigMap, "d", "m0", text, versions_[0]}, outcome.callback());
     bench_.settle(outcome);
     if (outcome.ok()) versions_[0] = outcome.change->version;
     return outcome.ok();
@@ -133,7 +133,8 @@ TEST_F(SizeTest, AFileThatCannotShrinkIsConvertedAcrossPowerCuts) {
 TEST_F(SizeTest, LargeObjectsLeaveOtherResourcesTheirHistory) {
   const uint64_t before = bench_.store->version();
   Outcome outcome;
-  bench_.store->propose({Operation::kPut, &api::kLease, "n", "l", lease("l", "a")}, outcome);
+  outcome.handle += bench_.store->propose(
+      {Operation::kPut, &api::kLease, "n", "l", lease("l", "a")}, outcome.callback());
   bench_.settle(outcome);
   const std::string leases = api::storage_prefix(api::kLease);
   Position position = bench_.store->position_after(before, leases).value();

@@ -11,8 +11,8 @@
 namespace coracle::store {
 namespace {
 
-struct Confirmed : ReadWaiter {
-  void on_confirmed(Result<> result) override {
+struct Confirmed {
+  void on_confirmed(Result<> result) {
     count++;
     ok = static_cast<bool>(result);
   }
@@ -34,9 +34,9 @@ struct GroupTest : ::testing::Test {
                                    const std::string& value,
                                    uint64_t expected = 0) {
     auto outcome = std::make_unique<Outcome>();
-    group.store(at).propose(
+    outcome->handle += group.store(at).propose(
         {Operation::kPut, &api::kConfigMap, "d", name, config_map("d", name, value), expected},
-        *outcome);
+        outcome->callback());
     return outcome;
   }
   void settle(const Outcome& outcome) {
@@ -56,9 +56,10 @@ struct GroupTest : ::testing::Test {
   }
   bool confirm(raft::NodeId at) {
     Confirmed confirmed;
-    if (group.store(at).confirm(confirmed)) return true;
+    const Handle handle = group.store(at).confirm({&confirmed, &Confirmed::on_confirmed});
+    if (!handle.is_pending()) return true;
     world.run_until([&] { return confirmed.count > 0; }, seconds(30));
-    group.store(at).forget(confirmed);
+
     return confirmed.ok;
   }
 
@@ -111,7 +112,7 @@ TEST_F(GroupTest, WhatIsPlannedForALeaderIsVoidOnceAnotherLeads) {
     Proposal proposal{Operation::kPut, &api::kConfigMap, "d", name, config_map("d", name, "v"), 0};
     proposal.for_leader = true;
     Outcome outcome;
-    group.store(at).propose(std::move(proposal), outcome);
+    outcome.handle += group.store(at).propose(std::move(proposal), outcome.callback());
     settle(outcome);
     EXPECT_EQ(outcome.ok(), at == leader);
     if (outcome.error) {
@@ -177,7 +178,7 @@ TEST_F(GroupTest, ALostLeaderIsReplacedWithinTwoSeconds) {
 TEST_F(GroupTest, ADeadLeaderIsReplacedInOneTermOnSlowDisks) {
   grow(3);
   sim::StoreGroup::Change moved;
-  group.leader()->store->membership().transfer(2, moved);
+  moved.handle += group.leader()->store->membership().transfer(2, moved.callback());
   ASSERT_TRUE(world.run_until([&] { return group.leader() == group.find(2); }, seconds(10)));
   ASSERT_TRUE(group.settle_all());
   const uint64_t term = group.store(2).membership().standing().term;
@@ -264,8 +265,8 @@ TEST_F(GroupTest, ALaggingMemberCatchesUpWhileOthersWrite) {
   EXPECT_LE(group.store(lead).figures().log_bytes, 16 * group.segment_bytes);
 }
 
-struct Mirror : api::Feed {
-  void on_change(const api::Change& change) override {
+struct Mirror {
+  void on_change(const api::Change& change) {
     const std::string key = change.after->key();
     if (change.type == api::ChangeType::kDeleted) {
       values.erase(key);
@@ -274,6 +275,8 @@ struct Mirror : api::Feed {
     }
   }
   std::map<std::string, std::string> values;
+  Callback<const api::Change&> callback() { return {this, &Mirror::on_change}; }
+  Handle handle;
 };
 
 TEST_F(GroupTest, FeedsHearWhatASnapshotChanged) {
@@ -281,13 +284,14 @@ TEST_F(GroupTest, FeedsHearWhatASnapshotChanged) {
   const raft::NodeId lead = group.leader()->id;
   const raft::NodeId away = lead == 3 ? 2 : 3;
   Mirror mirror;
-  group.store(away).subscribe(mirror);
+  mirror.handle += group.store(away).subscribe(mirror.callback());
   const uint64_t gone = put(lead, "gone", "1");
   put(lead, "kept", "1");
   ASSERT_TRUE(group.settle_all());
   group.net().cut_off(away);
   Outcome removed;
-  group.store(lead).propose({Operation::kDelete, &api::kConfigMap, "d", "gone", "", gone}, removed);
+  removed.handle += group.store(lead).propose(
+      {Operation::kDelete, &api::kConfigMap, "d", "gone", "", gone}, removed.callback());
   settle(removed);
   uint64_t version = 0;
   for (int i = 0; i < 400; ++i)
@@ -304,9 +308,9 @@ TEST_F(GroupTest, FeedsHearWhatASnapshotChanged) {
 }
 
 // Counts the changes that it hears of in one turn of the loop.
-struct TurnCounter final : api::Feed, port::TurnEnd {
+struct TurnCounter final : port::TurnEnd {
   TurnCounter(Store& watched, port::Clock& loop) : store(watched), clock(loop) {}
-  void on_change(const api::Change&) override {
+  void on_change(const api::Change&) {
     total++;
     most = std::max(most, ++in_turn);
     served_early = served_early || store.may_serve_cached();
@@ -320,6 +324,8 @@ struct TurnCounter final : api::Feed, port::TurnEnd {
   int in_turn = 0;
   int most = 0;
   bool served_early = false;
+  Callback<const api::Change&> callback() { return {this, &TurnCounter::on_change}; }
+  Handle handle;
 };
 
 TEST_F(GroupTest, ASnapshotIsComparedInSlices) {
@@ -331,11 +337,11 @@ TEST_F(GroupTest, ASnapshotIsComparedInSlices) {
   for (int i = 0; i < 800; ++i)
     put(lead, std::to_string(i), sim::filler(1500));
   TurnCounter counter(group.store(away), group.peer(away).machine->clock());
-  group.store(away).subscribe(counter);
+  counter.handle += group.store(away).subscribe(counter.callback());
   group.net().heal();
   ASSERT_TRUE(group.settle_all());
   world.run_for(seconds(1));
-  group.store(away).unsubscribe(counter);
+  counter.handle.cancel();
   EXPECT_GT(group.net().snapshots(), 0u);
   EXPECT_EQ(counter.total, 800);
   EXPECT_LT(counter.most, 300);
@@ -388,13 +394,13 @@ TEST_F(GroupTest, MembersAreRemovedTransferredAndNeverReused) {
   const raft::NodeId lead = group.leader()->id;
   const raft::NodeId to = lead == 1 ? 2 : 1;
   sim::StoreGroup::Change moved;
-  group.store(to).membership().transfer(to, moved);
+  moved.handle += group.store(to).membership().transfer(to, moved.callback());
   world.run_until([&] { return moved.done; }, seconds(20));
   ASSERT_TRUE(moved.outcome) << moved.outcome.error().message;
   EXPECT_EQ(group.store(to).membership().standing().leader, to);
 
   sim::StoreGroup::Change removed;  // at once, as who removes the leader does
-  group.store(to).membership().remove(lead, removed);
+  removed.handle += group.store(to).membership().remove(lead, removed.callback());
   world.run_until([&] { return removed.done; }, seconds(20));
   ASSERT_TRUE(removed.outcome) << removed.outcome.error().message;
   EXPECT_EQ(group.store(to).membership().members().size(), 2u);
@@ -405,7 +411,7 @@ TEST_F(GroupTest, MembersAreRemovedTransferredAndNeverReused) {
   EXPECT_EQ(*fresh, 4u);
 
   sim::StoreGroup::Change unknown;
-  group.store(to).membership().remove(lead, unknown);
+  unknown.handle += group.store(to).membership().remove(lead, unknown.callback());
   world.run_until([&] { return unknown.done; }, seconds(20));
   EXPECT_EQ(unknown.outcome.error().code, Code::kNotFound);
 }
@@ -418,7 +424,7 @@ TEST_F(GroupTest, ANewcomerBesideADeadVoterIsNotWhatTheQuorumHangsOn) {
   const raft::NodeId lead = group.leader()->id;
   EXPECT_NE(put(lead, "a", "1"), 0u);
   sim::StoreGroup::Change removed;
-  group.store(lead).membership().remove(dead, removed);
+  removed.handle += group.store(lead).membership().remove(dead, removed.callback());
   world.run_until([&] { return removed.done; }, seconds(20));
   ASSERT_TRUE(removed.outcome) << removed.outcome.error().message;
   ASSERT_TRUE(group.open(group.peer(newcomer)));
@@ -429,7 +435,7 @@ TEST_F(GroupTest, WhoWaitsGetsTheVoteOfADeadVoterInTheSameStep) {
   ASSERT_NO_FATAL_FAILURE(join_beside_a_dead_voter());
   ASSERT_TRUE(group.unpromoted()) << "beside a dead voter it has to wait";
   sim::StoreGroup::Change removed;
-  group.leader()->store->membership().remove(dead, removed);
+  removed.handle += group.leader()->store->membership().remove(dead, removed.callback());
   const auto voters = [&] {
     const auto members = group.leader()->store->membership().members();
     return std::count_if(members.begin(), members.end(),
@@ -547,18 +553,18 @@ TEST_F(GroupTest, WhoTheQuorumHangsOnStays) {
   world.run_for(seconds(5));
   for (const raft::NodeId asked : {lead, needed}) {
     sim::StoreGroup::Change removed;
-    group.store(asked).membership().remove(needed, removed);
+    removed.handle += group.store(asked).membership().remove(needed, removed.callback());
     ASSERT_TRUE(world.run_until([&] { return removed.done; }, seconds(20)));
     ASSERT_FALSE(removed.outcome);
     EXPECT_EQ(removed.outcome.error().code, Code::kConflict);
     EXPECT_NE(put(lead, asked == lead ? "a" : "b", "1"), 0u);
   }
   sim::StoreGroup::Change moved;
-  group.store(lead).membership().transfer(gone, moved);
+  moved.handle += group.store(lead).membership().transfer(gone, moved.callback());
   EXPECT_NE(put(lead, "c", "1"), 0u) << "writes do not wait for it";
   EXPECT_TRUE(moved.done && !moved.outcome);
   sim::StoreGroup::Change removed;
-  group.store(lead).membership().remove(gone, removed);
+  removed.handle += group.store(lead).membership().remove(gone, removed.callback());
   ASSERT_TRUE(world.run_until([&] { return removed.done; }, seconds(20)));
   EXPECT_TRUE(removed.outcome) << removed.outcome.error().message;
 }
@@ -568,7 +574,7 @@ TEST_F(GroupTest, ASilentLearnerGetsNoVote) {
   group.cut_power(group.peer(2));
   world.run_for(seconds(5));
   sim::StoreGroup::Change promoted;
-  group.store(1).membership().promote(2, promoted);
+  promoted.handle += group.store(1).membership().promote(2, promoted.callback());
   ASSERT_TRUE(world.run_until([&] { return promoted.done; }, seconds(20)));
   ASSERT_FALSE(promoted.outcome);
   EXPECT_EQ(promoted.outcome.error().code, Code::kConflict);
@@ -578,7 +584,7 @@ TEST_F(GroupTest, ASilentLearnerGetsNoVote) {
 TEST_F(GroupTest, TheLastVoterStays) {
   grow(1);
   sim::StoreGroup::Change removed;
-  group.store(1).membership().remove(1, removed);
+  removed.handle += group.store(1).membership().remove(1, removed.callback());
   world.run_until([&] { return removed.done; }, seconds(20));
   ASSERT_TRUE(removed.done);
   EXPECT_EQ(removed.outcome.error().code, Code::kConflict);
@@ -605,17 +611,19 @@ TEST_F(GroupTest, AProposalToALeaderThatIsNotReadyIsKept) {
   EXPECT_LT((world.now() - begin).ns, milliseconds(500).ns);
 }
 
-struct Ears : StandingListener {
-  void on_standing() override {}
-  void on_node_alive(std::string_view node) override { heard.append(node); }
+struct Ears {
+  void on_standing() {}
+  void on_node_alive(std::string_view node) { heard.append(node); }
   std::string heard;
+  Callback<std::string_view> callback() { return {this, &Ears::on_node_alive}; }
+  Handle handle;
 };
 
 TEST_F(GroupTest, ASignOfLifeReachesTheLeaderAndNoLog) {
   grow(3);
   Ears ears[4];
   for (raft::NodeId id = 1; id <= 3; ++id)
-    group.store(id).membership().listen(ears[id]);
+    ears[id].handle += group.store(id).membership().subscribe_to_heartbeats(ears[id].callback());
   const raft::NodeId leader = group.leader()->id;
   const uint64_t version = group.store(leader).version();
   for (raft::NodeId id = 1; id <= 3; ++id) {
@@ -626,7 +634,7 @@ TEST_F(GroupTest, ASignOfLifeReachesTheLeaderAndNoLog) {
   EXPECT_EQ(ears[1].heard.size() + ears[2].heard.size() + ears[3].heard.size(), 3u);
   EXPECT_EQ(group.store(leader).version(), version);
   for (raft::NodeId id = 1; id <= 3; ++id)
-    group.store(id).membership().unlisten(ears[id]);
+    ears[id].handle.cancel();
 }
 
 }  // namespace

@@ -6,15 +6,15 @@
 namespace coracle::store {
 namespace {
 
-struct Reader final : ReadWaiter {
-  void on_confirmed(Result<> result) override { confirmed += result ? 1 : 0; }
+struct Reader final {
+  void on_confirmed(Result<> result) { confirmed += result ? 1 : 0; }
   int confirmed = 0;
 };
 
 TEST(ReadGate, TakesNoAnswerToAnEarlierLife) {
   ReadGate gate(1000);
   Reader reader;
-  gate.add(reader, Mono{1});
+  gate.add({&reader, &Reader::on_confirmed}, Mono{1});
   ASSERT_EQ(gate.ask(Mono{1}), 1000u);
   gate.answered({.index = 5, .request = 999});
   gate.answered({.index = 5, .request = 70'000});  // lives begin anywhere

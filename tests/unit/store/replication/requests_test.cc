@@ -122,12 +122,12 @@ TEST_F(Requests, CallersThatWereForgottenGetNoAnswer) {
     Answer& confirmed = read(2);
     Answer& change = add(2, "m1");
     const Answer& other = read(2);
-    members(2).forget(change);
+    change.handle.cancel();
     if (after.ns > 0) world.run_for(after);
-    group.store(2).forget(static_cast<Waiter&>(write));
-    group.store(2).forget(static_cast<ReadWaiter&>(confirmed));
+    write.handle.cancel();
+    confirmed.handle.cancel();
     Answer& moved = transfer(2, 3);
-    members(2).forget(moved);
+    moved.handle.cancel();
     world.run_for(seconds(5));
     EXPECT_EQ(write.text + confirmed.text + change.text + moved.text, "");
     EXPECT_EQ(other.text, "ok");

@@ -34,16 +34,18 @@ TEST_P(SlowDiskTest, SurvivorsElectALeaderWithinAFewSyncsAndKeepIt) {
                                                       milliseconds(second_ms / 2)};
     Outcome under_way;
     if (seed % 2 == 0) {
-      group.store(dead).propose(
-          {Operation::kPut, &api::kConfigMap, "d", "a", config_map("d", "a", "1")}, under_way);
+      under_way.handle += group.store(dead).propose(
+          {Operation::kPut, &api::kConfigMap, "d", "a", config_map("d", "a", "1")},
+          under_way.callback());
       world.run_for(milliseconds(5));
     }
     group.cut_power(group.peer(dead));
     ASSERT_TRUE(group.settle_leader(seconds(4) + milliseconds(4 * second_ms))) << seed;
     const raft::Term term = group.leader()->store->leading_term();
     Outcome outcome;
-    group.store(first).propose(
-        {Operation::kPut, &api::kConfigMap, "d", "b", config_map("d", "b", "1")}, outcome);
+    outcome.handle += group.store(first).propose(
+        {Operation::kPut, &api::kConfigMap, "d", "b", config_map("d", "b", "1")},
+        outcome.callback());
     world.run_for(seconds(60));
     EXPECT_TRUE(outcome.ok()) << seed;
     ASSERT_NE(group.leader(), nullptr) << seed;
@@ -72,9 +74,10 @@ TEST(SlowFollowers, LargeWritesThroughAllMembersWaitInsteadOfBeingDropped) {
     for (char& c : value)
       c = static_cast<char>('a' + random() % 26);
     const std::string name = std::to_string(at);
-    group.store(at % 3 + 1)
-        .propose({Operation::kPut, &api::kConfigMap, "d", name, config_map("d", name, value)},
-                 outcomes[at]);
+    outcomes[at].handle +=
+        group.store(at % 3 + 1)
+            .propose({Operation::kPut, &api::kConfigMap, "d", name, config_map("d", name, value)},
+                     outcomes[at].callback());
   }
   world.run_for(seconds(60));
   for (const Outcome& outcome : outcomes)

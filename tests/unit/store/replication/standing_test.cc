@@ -9,17 +9,19 @@ namespace {
 
 using Standings = ThreeMembers;
 
-struct StandingCount final : StandingListener {
-  void on_standing() override { ++calls; }
+struct StandingCount final {
+  void on_standing() { ++calls; }
   int calls = 0;
+  Callback<> callback() { return {this, &StandingCount::on_standing}; }
+  Handle handle;
 };
 
 TEST_F(Standings, ListenersAreCalledOnlyForChanges) {
   StandingCount count;
   StandingCount gone;
-  members(1).listen(count);
-  members(1).listen(gone);
-  members(1).unlisten(gone);
+  count.handle += members(1).subscribe_to_standing(count.callback());
+  gone.handle += members(1).subscribe_to_standing(gone.callback());
+  gone.handle.cancel();
   EXPECT_TRUE(group.store(1).vouch("node"));
   ASSERT_EQ(await(propose(1, put("a"))), "ok");
   EXPECT_EQ(count.calls, 0);
@@ -29,7 +31,7 @@ TEST_F(Standings, ListenersAreCalledOnlyForChanges) {
   ASSERT_EQ(await(transfer(1, 2)), "ok");
   EXPECT_GT(count.calls, 1);
   EXPECT_EQ(gone.calls, 0);
-  members(1).unlisten(count);
+  count.handle.cancel();
 }
 
 TEST_F(Standings, OnlyTheLeaderKnowsHowFarTheOthersAre) {

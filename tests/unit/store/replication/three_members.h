@@ -11,14 +11,13 @@
 
 namespace coracle::store {
 
-struct Answer final : Waiter, ReadWaiter, MembershipWaiter {
-  void on_outcome(Result<api::Change> outcome) override {
-    text += outcome ? "ok" : outcome.error().message;
-  }
-  void on_confirmed(Result<> outcome) override { text += outcome ? "ok" : outcome.error().message; }
-  void on_membership(Result<> outcome) override { on_confirmed(outcome); }
+struct Answer final {
+  void on_outcome(Result<api::Change> outcome) { text += outcome ? "ok" : outcome.error().message; }
+  void on_confirmed(Result<> outcome) { text += outcome ? "ok" : outcome.error().message; }
+  Callback<Result<>> callback() { return {this, &Answer::on_confirmed}; }
 
   std::string text;  // empty while there is none
+  Handle handle;
 };
 
 struct ThreeMembers : ::testing::Test {
@@ -32,25 +31,31 @@ struct ThreeMembers : ::testing::Test {
     return {Operation::kPut, &api::kConfigMap, "d", name, config_map("d", name, "v"), expected};
   }
   Answer& propose(raft::NodeId at, Proposal proposal) {
-    group.store(at).propose(std::move(proposal), answers.emplace_back());
-    return answers.back();
+    Answer& answer = answers.emplace_back();
+    answer.handle = group.store(at).propose(std::move(proposal), {&answer, &Answer::on_outcome});
+    return answer;
   }
   Answer& read(raft::NodeId at, const ReadOptions& options = {}) {
-    if (group.store(at).confirm(answers.emplace_back(), options)) answers.back().text = "at once";
-    return answers.back();
+    Answer& answer = answers.emplace_back();
+    answer.handle = group.store(at).confirm(answer.callback(), options);
+    if (!answer.handle.is_pending()) answer.text = "at once";
+    return answer;
   }
   Answer& transfer(raft::NodeId at, raft::NodeId to) {
-    members(at).transfer(to, answers.emplace_back());
-    return answers.back();
+    Answer& answer = answers.emplace_back();
+    answer.handle = members(at).transfer(to, answer.callback());
+    return answer;
   }
   Answer& add(raft::NodeId at, const std::string& name) {
-    members(at).put_member({.name = name, .addresses = {}, .api_address = {}},
-                           answers.emplace_back());
-    return answers.back();
+    Answer& answer = answers.emplace_back();
+    answer.handle = members(at).put_member({.name = name, .addresses = {}, .api_address = {}},
+                                           answer.callback());
+    return answer;
   }
   Answer& remove(raft::NodeId at, raft::NodeId id) {
-    members(at).remove(id, answers.emplace_back());
-    return answers.back();
+    Answer& answer = answers.emplace_back();
+    answer.handle = members(at).remove(id, answer.callback());
+    return answer;
   }
   // By default it waits for some round trips, but for no tick.
   std::string await(const Answer& answer, Duration limit = milliseconds(30)) {

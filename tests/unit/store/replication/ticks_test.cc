@@ -24,8 +24,9 @@ struct TicksTest : ::testing::Test {
   }
   void write(const std::string& name) {
     Outcome outcome;
-    group.store(leader).propose(
-        {Operation::kPut, &api::kConfigMap, "d", name, config_map("d", name, "v"), 0}, outcome);
+    outcome.handle += group.store(leader).propose(
+        {Operation::kPut, &api::kConfigMap, "d", name, config_map("d", name, "v"), 0},
+        outcome.callback());
     ASSERT_TRUE(world.run_until([&] { return outcome.count > 0; }, seconds(5)));
     ASSERT_TRUE(group.settle_all());
   }
@@ -43,7 +44,7 @@ struct TicksTest : ::testing::Test {
     for (int round = 0; round < 20; ++round) {
       const raft::NodeId next = leader % 3 + 1;  // a new term draws new election timeouts
       sim::StoreGroup::Change transfer;
-      group.store(leader).membership().transfer(next, transfer);
+      transfer.handle += group.store(leader).membership().transfer(next, transfer.callback());
       world.run_for(seconds(10));
       ASSERT_TRUE(transfer.done);
       leader = next;
