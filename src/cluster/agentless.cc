@@ -10,12 +10,6 @@
 
 namespace coracle::cluster {
 
-namespace {
-
-constexpr Duration kNodeRetry = seconds(2);
-
-}  // namespace
-
 bool is_agentless(const api::State& state, std::string_view server) {
   json::Tree tree;
   const api::ObjectRef record =
@@ -27,25 +21,23 @@ ServerNode::ServerNode(api::Client& client, port::Clock& clock, std::string name
     : client_(client),
       clock_(clock),
       name_(std::move(name)),
-      has_agent_(has_agent),
-      timer_(clock.timer(*this)) {
+      has_agent_(has_agent) {
   if (!has_agent_) subscription_ += client_.subscribe({this, &ServerNode::on_change});
-  timer_->arm(clock_.now());
+  writer_.schedule();
 }
 
 void ServerNode::on_change(const api::Change& change) {
-  if (&change.after->kind() == &api::kNode && change.after->name() == name_)
-    timer_->arm(clock_.now());
+  if (&change.after->kind() == &api::kNode && change.after->name() == name_) writer_.schedule();
 }
 
-void ServerNode::on_alarm(port::Timer&) {
+void ServerNode::reconcile() {
   const api::ObjectRef node = client_.state().get(api::kNode, {}, name_);
   if (node && !has_agent_) remove_if_empty(*node);
   if (node || !has_agent_) return;
   api::Call call;
   call.key = {&api::kNode, {}, name_};
   call.body = new_node_body(name_, {}, {});
-  calls_ += client_.submit(std::move(call), {this, &ServerNode::on_answer});
+  writer_.submit(std::move(call));
 }
 
 // A Node that has run may have Pods and volumes; its removal is the administrator's decision.
@@ -62,11 +54,7 @@ void ServerNode::remove_if_empty(const api::Object& node) {
   api::Call call;
   call.verb = api::CallVerb::kDelete;
   call.key = {&api::kNode, {}, name_};
-  calls_ += client_.submit(std::move(call), {this, &ServerNode::on_answer});
-}
-
-void ServerNode::on_answer(Result<api::ObjectRef> answer) {
-  if (!answer) timer_->arm(clock_.now() + kNodeRetry);
+  writer_.submit(std::move(call));
 }
 
 }  // namespace coracle::cluster

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "api/client.h"
+#include "api/writer.h"
 #include "port/clock.h"
 
 namespace coracle::cluster {
@@ -18,7 +19,7 @@ bool is_agentless(const api::State& state, std::string_view server);
 
 // Keeps the Node of a server in step with disable-agent. Joining creates an empty Node, which a
 // server without an agent removes. A server that has an agent and no Node creates one.
-class ServerNode final : port::Alarm {
+class ServerNode final {
  public:
   ServerNode(api::Client& client, port::Clock& clock, std::string name, bool has_agent);
   ServerNode(const ServerNode&) = delete;
@@ -26,17 +27,15 @@ class ServerNode final : port::Alarm {
 
  private:
   void on_change(const api::Change& change);
-  void on_answer(Result<api::ObjectRef> answer);
-  void on_alarm(port::Timer& timer) override;
+  void reconcile();
   void remove_if_empty(const api::Object& node);
 
   api::Client& client_;
   port::Clock& clock_;
   const std::string name_;
   const bool has_agent_;
-  std::unique_ptr<port::Timer> timer_;
   bool warned_ = false;
-  Handle calls_;
+  api::Writer writer_{client_, clock_, {{seconds(2), seconds(2)}}, {this, &ServerNode::reconcile}};
   Handle subscription_;
 };
 

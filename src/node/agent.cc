@@ -36,7 +36,7 @@ Agent::~Agent() {
 }
 
 Result<> Agent::start() {
-  ASSERT(!started_);
+  ASSERT(!subscription_.is_pending());
   // An agent before may have left jobs.
   ports_.queues.queue(port::QueueName::kPodFiles).drain();
   for (const std::string* directory : {&options_.data_directory, &options_.run_directory})
@@ -52,7 +52,6 @@ Result<> Agent::start() {
   health_.check_at_start();
   watch_clock();
   subscription_ += node_.client.subscribe({this, &Agent::on_change});
-  started_ = true;
   TickListener& ticks = *this;
   registration_.start({node_.machine, runtime_, images_.store(), evictor_.pressure(), node_events_,
                        ticks, node_.node_ip, health_.problem()});

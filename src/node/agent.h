@@ -145,7 +145,6 @@ class Agent final : public api::PodLogs,
   std::unique_ptr<Shutdown> shutdown_;
   TickListener* tick_listener_ = nullptr;
   Duration clock_lead_;  // of the time of day before that of timers
-  bool started_ = false;
   Handle subscription_;
 };
 

@@ -363,7 +363,6 @@ void AdmissionPolicies::start() {
   validating_.read_all();
   mutating_.read_all();
   subscription_ += store_.subscribe({this, &AdmissionPolicies::on_change});
-  started_ = true;
 }
 
 void AdmissionPolicies::on_change(const api::Change& change) {

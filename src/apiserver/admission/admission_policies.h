@@ -49,7 +49,6 @@ class AdmissionPolicies final {
   store::Store& store_;
   PolicyTable validating_;
   PolicyTable mutating_;
-  bool started_ = false;
   Handle subscription_;
 };
 

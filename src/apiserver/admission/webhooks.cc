@@ -300,7 +300,6 @@ Webhooks::~Webhooks() = default;
 void Webhooks::start() {
   read_all();
   subscription_ += store_.subscribe({this, &Webhooks::on_change});
-  started_ = true;
 }
 
 void Webhooks::on_change(const api::Change& change) {

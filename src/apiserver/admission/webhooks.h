@@ -48,7 +48,6 @@ class Webhooks final {
   Configurations mutating_;
   Configurations validating_;
   Result<> usable_;
-  bool started_ = false;
   Handle subscription_;
 };
 

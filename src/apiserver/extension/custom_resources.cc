@@ -162,7 +162,6 @@ void CustomResources::start() {
     take(object->parse(tree), *object);
   });
   subscription_ += store_.subscribe({this, &CustomResources::on_change});
-  started_ = true;
 }
 
 void CustomResources::on_change(const api::Change& change) {

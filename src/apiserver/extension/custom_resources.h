@@ -40,7 +40,6 @@ class CustomResources final {
   store::Store& store_;
   Pages& pages_;
   api::SchemaCache schemas_;
-  bool started_ = false;
   AcceptedNames names_;
   std::vector<api::CustomKind*> served_;  // at some time
   Handle subscription_;

@@ -4,7 +4,6 @@
 #include "api/credential_records.h"
 #include "api/skim.h"
 #include "backup/api/s3_options.h"
-#include "base/log.h"
 
 namespace coracle::backup {
 
@@ -15,17 +14,16 @@ OptionsSecret::OptionsSecret(const api::State& state,
     : state_(state),
       client_(client),
       clock_(clock),
-      own_(std::move(own)),
-      timer_(clock.timer(*this)) {}
+      own_(std::move(own)) {}
 
 void OptionsSecret::reconcile(std::string name_in_use, bool is_leader) {
   removes_others_ = is_leader && (removes_others_ || !was_leader_ || name_in_use != name_in_use_);
   was_leader_ = is_leader;
   name_in_use_ = std::move(name_in_use);
-  on_alarm(*timer_);
+  writer_.schedule_now();
 }
 
-void OptionsSecret::on_alarm(port::Timer&) {
+void OptionsSecret::write() {
   std::vector<api::Call> calls;
   const std::string ns(api::kRecordNamespace);
   if (!own_.empty() && api::skim(own_, {"metadata", "name"}) == name_in_use_ &&
@@ -41,16 +39,11 @@ void OptionsSecret::on_alarm(port::Timer&) {
     });
   }
   for (api::Call& call : calls)
-    calls_ += client_.submit(std::move(call), {this, &OptionsSecret::on_answer});
+    writer_.submit(std::move(call), {this, &OptionsSecret::on_answer});
 }
 
 void OptionsSecret::on_answer(Result<api::ObjectRef> answer) {
-  if (answer || answer.error().code == Code::kAlreadyExists ||
-      answer.error().code == Code::kNotFound)
-    return backoff_.reset();
-  LOG(kWarn, "backup: cannot store the S3 options", kv("error", answer.error().message));
-  removes_others_ = was_leader_;
-  timer_->arm(clock_.now() + backoff_.next());
+  if (!answer) removes_others_ = was_leader_;
 }
 
 }  // namespace coracle::backup

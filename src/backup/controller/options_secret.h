@@ -4,12 +4,12 @@
 #pragma once
 
 #include "api/client.h"
-#include "base/backoff.h"
+#include "api/writer.h"
 #include "port/clock.h"
 
 namespace coracle::backup {
 
-class OptionsSecret final : port::Alarm {
+class OptionsSecret final {
  public:
   // `own` is this server's Secret in JSON, or empty.
   OptionsSecret(const api::State& state, api::Client& client, port::Clock& clock, std::string own);
@@ -19,19 +19,20 @@ class OptionsSecret final : port::Alarm {
   void reconcile(std::string name_in_use, bool is_leader);
 
  private:
-  void on_alarm(port::Timer& timer) override;
+  void write();
   void on_answer(Result<api::ObjectRef> answer);
 
   const api::State& state_;
   api::Client& client_;
   port::Clock& clock_;
   const std::string own_;
-  const std::unique_ptr<port::Timer> timer_;
   std::string name_in_use_;
   bool removes_others_ = false;
   bool was_leader_ = false;
-  Backoff backoff_{seconds(1), minutes(10)};
-  Handle calls_;
+  api::Writer writer_{client_,
+                      clock_,
+                      {{seconds(1), minutes(10)}, "backup: cannot store the S3 options"},
+                      {this, &OptionsSecret::write}};
 };
 
 }  // namespace coracle::backup

@@ -161,7 +161,18 @@ void StoreMending::set_condition(std::string_view status,
   call.key = {&api::kNode, {}, parts_.node_name};
   call.subresource = api::Subresource::kStatus;
   call.body = json::write(patch);
-  calls_ += parts_.client.submit(std::move(call), api::ignore_answer);
+  condition_ = std::move(call);
+  writer_.schedule_now();
+}
+
+// The Node of a server without an agent does not exist.
+void StoreMending::write_condition() {
+  if (!condition_) return;
+  writer_.submit(
+      *condition_, [this, sent = condition_->body](const Result<api::ObjectRef>& answer) {
+        if ((answer || answer.error().code == Code::kNotFound) && condition_->body == sent)
+          condition_.reset();
+      });
 }
 
 bool StoreMending::tell_replaced() {

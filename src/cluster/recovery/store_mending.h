@@ -10,6 +10,7 @@
 
 #include "api/client.h"
 #include "api/event_recorder.h"
+#include "api/writer.h"
 #include "base/callback.h"
 #include "base/result.h"
 #include "cluster/host.h"
@@ -41,6 +42,7 @@ class StoreMending final : port::Alarm {
   void report_rebuild();
   void tell(const api::Object& node, std::string_view reason, const std::string& what);
   void set_condition(std::string_view status, std::string_view reason, std::string_view message);
+  void write_condition();
   bool can_read(const std::string& key) const;
   std::string data_dir() const;
   void write_member_file();
@@ -55,7 +57,11 @@ class StoreMending final : port::Alarm {
   std::unique_ptr<port::Timer> timer_;  // armed while there is something to tell
   api::EventRecorder recorder_;
   port::JobHandle fence_check_;
-  Handle calls_;
+  std::optional<api::Call> condition_;  // until it is stored
+  api::Writer writer_{parts_.client,
+                      parts_.machine.clock(),
+                      {{seconds(1), minutes(1)}},
+                      {this, &StoreMending::write_condition}};
   Handle subscription_;
 };
 

@@ -26,32 +26,29 @@ NodeCondition::NodeCondition(api::Client& client,
     : client_(client),
       clock_(clock),
       node_(std::move(node)),
-      type_(type),
-      timer_(clock.timer(*this)) {
+      type_(type) {
   subscription_ += client_.subscribe({this, &NodeCondition::on_change});
 }
 
 void NodeCondition::set(std::string problem) {
   problem = report_text(problem);
   standing_problems.set({type_}, uint64_t{problem.empty() ? 0U : 1U});
-  if (std::exchange(problem_, problem) != problem) timer_->arm(clock_.now());
+  if (std::exchange(problem_, problem) != problem) writer_.schedule_now();
 }
 
 void NodeCondition::on_change(const api::Change& change) {
   const api::Object& node = *change.after;
-  if (&node.kind() != &api::kNode || node.name() != node_ || !problem_ || timer_->armed()) return;
-  if (!problem_->empty() || contains(node.after_metadata(), type_))
-    timer_->arm(clock_.now() + backoff_.delay());
+  if (&node.kind() != &api::kNode || node.name() != node_ || !problem_) return;
+  if (!problem_->empty() || contains(node.after_metadata(), type_)) writer_.schedule();
 }
 
-void NodeCondition::on_alarm(port::Timer&) {
+void NodeCondition::reconcile() {
   const api::ObjectRef node = client_.state().get(api::kNode, {}, node_);
-  if (!node || is_writing_ || !problem_) return;
+  if (!node || !problem_) return;
   json::Tree tree;
   const json::Node stored = api::find_condition(node->parse(tree)["status"], type_);
   const bool is_true = stored["status"].string() == "True";
-  if (problem_->empty() ? !is_true : is_true && stored["message"].string() == *problem_)
-    return backoff_.reset();
+  if (problem_->empty() ? !is_true : is_true && stored["message"].string() == *problem_) return;
   json::Tree patch;
   const json::Node status = patch.make_object().object("status");
   if (stored) status.array("conditions").append(stored);
@@ -65,13 +62,8 @@ void NodeCondition::on_alarm(port::Timer&) {
   call.key = {&api::kNode, {}, node_};
   call.subresource = api::Subresource::kStatus;
   call.body = json::write(patch.root());
-  is_writing_ = true;
-  calls_ += client_.submit(std::move(call), {this, &NodeCondition::on_answer});
-}
 
-void NodeCondition::on_answer(Result<api::ObjectRef>) {
-  is_writing_ = false;
-  timer_->arm(clock_.now() + backoff_.next());
+  writer_.submit(std::move(call));
 }
 
 }  // namespace coracle::cluster

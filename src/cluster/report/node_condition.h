@@ -9,12 +9,12 @@
 #include <string_view>
 
 #include "api/client.h"
-#include "base/backoff.h"
+#include "api/writer.h"
 #include "port/clock.h"
 
 namespace coracle::cluster {
 
-class NodeCondition final : port::Alarm {
+class NodeCondition final {
  public:
   // `type` must be a constant. Nothing is written before the first call of set().
   NodeCondition(api::Client& client, port::Clock& clock, std::string node, std::string_view type);
@@ -25,18 +25,15 @@ class NodeCondition final : port::Alarm {
 
  private:
   void on_change(const api::Change& change);
-  void on_answer(Result<api::ObjectRef> answer);
-  void on_alarm(port::Timer& timer) override;
+  void reconcile();
 
   api::Client& client_;
   port::Clock& clock_;
   const std::string node_;
   const std::string_view type_;
   std::optional<std::string> problem_;
-  std::unique_ptr<port::Timer> timer_;
-  Backoff backoff_{seconds(1), minutes(1)};
-  bool is_writing_ = false;
-  Handle calls_;
+  api::Writer writer_{
+      client_, clock_, {{seconds(1), minutes(1)}}, {this, &NodeCondition::reconcile}};
   Handle subscription_;
 };
 

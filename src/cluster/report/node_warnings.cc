@@ -49,23 +49,19 @@ void NodeWarnings::add(std::string_view node, std::string_view reason, std::stri
   api::Call& call = waiting_.emplace_back();
   call.key = {&api::kEvent, "default", name};
   call.body = json::write(event);
-  if (waiting_.size() == 1) retry_->arm(clock_.now());
+  writer_.schedule();
 }
 
-void NodeWarnings::on_alarm(port::Timer&) {
-  calls_ += client_.submit(waiting_.front(), {this, &NodeWarnings::on_answer});
+void NodeWarnings::send_first() {
+  if (!waiting_.empty()) writer_.submit(waiting_.front(), {this, &NodeWarnings::on_answer});
 }
 
 void NodeWarnings::on_answer(Result<api::ObjectRef> answer) {
   const bool is_done = answer || answer.error().code == Code::kAlreadyExists ||
                        answer.error().code == Code::kInvalid ||
                        answer.error().code == Code::kBadRequest;
-  if (is_done)
-    backoff_.reset();
-  else
-    backoff_.next();
+
   if (is_done) waiting_.pop_front();
-  if (!waiting_.empty()) retry_->arm(clock_.now() + backoff_.delay());
 }
 
 std::unique_ptr<NodeWarnings> warn_about_skipped_keys(api::Client& client,

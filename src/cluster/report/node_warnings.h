@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "api/client.h"
-#include "base/backoff.h"
+#include "api/writer.h"
 #include "config/config.h"
 #include "port/clock.h"
 
@@ -18,12 +18,9 @@ namespace coracle::cluster {
 std::string report_text(std::string_view message);
 
 // Sends them one after another, and repeats each until it is stored. The Node need not exist.
-class NodeWarnings final : port::Alarm {
+class NodeWarnings final {
  public:
-  NodeWarnings(api::Client& client, port::Clock& clock)
-      : client_(client),
-        clock_(clock),
-        retry_(clock.timer(*this)) {}
+  NodeWarnings(api::Client& client, port::Clock& clock) : client_(client), clock_(clock) {}
   NodeWarnings(const NodeWarnings&) = delete;
   NodeWarnings& operator=(const NodeWarnings&) = delete;
 
@@ -31,16 +28,15 @@ class NodeWarnings final : port::Alarm {
   void add(std::string_view node, std::string_view reason, std::string_view message);
 
  private:
-  void on_alarm(port::Timer& timer) override;
+  void send_first();
   void on_answer(Result<api::ObjectRef> answer);
 
   api::Client& client_;
   port::Clock& clock_;
-  std::unique_ptr<port::Timer> retry_;
   std::deque<api::Call> waiting_;  // the first one is under way
-  Backoff backoff_{milliseconds(500), minutes(1)};
-  int64_t serial_ = 0;  // in the name of the latest
-  Handle calls_;
+  int64_t serial_ = 0;             // in the name of the latest
+  api::Writer writer_{
+      client_, clock_, {{milliseconds(500), minutes(1)}}, {this, &NodeWarnings::send_first}};
 };
 
 // One Event for each key that the daemon ignores. Null if there is none.

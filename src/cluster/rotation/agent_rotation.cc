@@ -12,7 +12,6 @@ namespace coracle::cluster {
 namespace {
 
 constexpr Duration kPoll = milliseconds(500);
-constexpr Duration kAnnotationRetry = seconds(3);
 
 }  // namespace
 
@@ -23,13 +22,12 @@ AgentRotation::AgentRotation(api::Client& client,
     : client_(client),
       clock_(clock),
       node_name_(std::move(node_name)),
-      owner_(owner),
-      timer_(clock.timer(*this)) {
+      owner_(owner) {
   subscription_ += client_.subscribe({this, &AgentRotation::on_change});
 }
 
 void AgentRotation::check() {
-  timer_->arm(clock_.now());
+  writer_.schedule();
 }
 
 void AgentRotation::on_change(const api::Change& change) {
@@ -39,10 +37,10 @@ void AgentRotation::on_change(const api::Change& change) {
     check();
 }
 
-void AgentRotation::on_alarm(port::Timer&) {
+void AgentRotation::reconcile() {
   const api::ObjectRef node = client_.state().get(api::kNode, {}, node_name_);
   const std::string wanted = node ? node_annotation(*node, kWantedCaAnnotation) : "";
-  if (wanted.empty() || reporting_) return;
+  if (wanted.empty()) return;
   if (bundle_pins(owner_.saved_ca_bundle()) != wanted) {
     const bool first = std::exchange(certificate_asked_for_, wanted) != wanted;
     if (first || clock_.now() >= ask_again_) {
@@ -50,19 +48,13 @@ void AgentRotation::on_alarm(port::Timer&) {
       ask_again_ = clock_.now() + backoff_.next();
       owner_.renew_certificate();
     }
-    return timer_->arm(ask_again_);
+    return writer_.schedule(ask_again_ - clock_.now());
   }
   if (node_annotation(*node, kInstalledCaAnnotation) == wanted) return;
   if (std::exchange(tokens_renewed_for_, wanted) != wanted) owner_.renew_pod_tokens();
-  if (owner_.is_renewing_pod_tokens()) return timer_->arm(clock_.now() + kPoll);
-  reporting_ = true;
-  calls_ += client_.submit(annotate_node(node_name_, kInstalledCaAnnotation, wanted),
-                           {this, &AgentRotation::on_answer});
-}
+  if (owner_.is_renewing_pod_tokens()) return writer_.schedule(kPoll);
 
-void AgentRotation::on_answer(Result<api::ObjectRef> answer) {
-  reporting_ = false;
-  timer_->arm(clock_.now() + (answer ? kPoll : kAnnotationRetry));
+  writer_.submit(annotate_node(node_name_, kInstalledCaAnnotation, wanted));
 }
 
 }  // namespace coracle::cluster

@@ -7,12 +7,13 @@
 #include <string>
 
 #include "api/client.h"
+#include "api/writer.h"
 #include "base/backoff.h"
 #include "port/clock.h"
 
 namespace coracle::cluster {
 
-class AgentRotation final : port::Alarm {
+class AgentRotation final {
  public:
   class Owner {
    public:
@@ -33,20 +34,18 @@ class AgentRotation final : port::Alarm {
 
  private:
   void on_change(const api::Change& change);
-  void on_answer(Result<api::ObjectRef> answer);
-  void on_alarm(port::Timer& timer) override;
+  void reconcile();
 
   api::Client& client_;
   port::Clock& clock_;
   const std::string node_name_;
   Owner& owner_;
-  std::unique_ptr<port::Timer> timer_;
   std::string certificate_asked_for_;  // pins
   std::string tokens_renewed_for_;     // likewise
   Mono ask_again_;
   Backoff backoff_{seconds(3), minutes(10)};
-  bool reporting_ = false;
-  Handle calls_;
+  api::Writer writer_{
+      client_, clock_, {{seconds(3), seconds(3)}}, {this, &AgentRotation::reconcile}};
   Handle subscription_;
 };
 

@@ -265,19 +265,13 @@ bool CaRotation::has_new_secrets_key(const RotationRecord& record) {
 
 void CaRotation::annotate_nodes(const RotationRecord& record) {
   wanted_pins_ = context_.store.membership().standing().leading ? record.wanted_pins() : "";
-  if (wanted_pins_.empty() || annotating_ > 0) return;
+  if (wanted_pins_.empty() || writer_.is_busy()) return;
+  size_t count = 0;
   for (const api::ObjectRef& node : nodes_behind(record)) {
     if (node_annotation(*node, kWantedCaAnnotation) == wanted_pins_) continue;
-    calls_ += context_.client.submit(annotate_node(node->name(), kWantedCaAnnotation, wanted_pins_),
-                                     {this, &CaRotation::on_answer});
-    if (++annotating_ == kAnnotatingMax) return;
+    writer_.submit(annotate_node(node->name(), kWantedCaAnnotation, wanted_pins_));
+    if (++count == kAnnotatingMax) return;
   }
-}
-
-void CaRotation::on_answer(Result<api::ObjectRef> answer) {
-  if (!answer)
-    error_log_.log(context_.clock.now(), "cluster: cannot annotate a node", answer.error());
-  if (--annotating_ == 0) wake(answer ? Duration{} : kRetryAfter);
 }
 
 }  // namespace coracle::cluster

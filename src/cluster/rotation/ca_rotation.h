@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "base/log_problems.h"
+#include "api/writer.h"
 #include "cluster/record_update.h"
 #include "cluster/rotation/identity_updater.h"
 #include "cluster/rotation_record.h"
@@ -55,7 +55,6 @@ class CaRotation final : RecordUpdate::Editor, port::Alarm {
   Result<std::string> revise(json::Node record) override;
   void on_updated(Result<> outcome) override;
   void on_change(const api::Change& change);
-  void on_answer(Result<api::ObjectRef> answer);
   void on_standing() { wake(Duration{}); }
   void on_alarm(port::Timer& timer) override;
 
@@ -78,10 +77,11 @@ class CaRotation final : RecordUpdate::Editor, port::Alarm {
   std::string last_error_;
   Mono secrets_key_due_;
   Mono wake_at_;
-  size_t annotating_ = 0;
   bool again_ = false;  // something happened while the update ran
-  RetryErrorLog error_log_;
-  Handle calls_;
+  api::Writer writer_{context_.client,
+                      context_.clock,
+                      {{seconds(2), seconds(2)}, "cluster: cannot annotate a node"},
+                      [this] { wake(Duration{}); }};
   Handle subscription_;
 };
 

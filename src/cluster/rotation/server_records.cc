@@ -71,7 +71,6 @@ ServerRecords::ServerRecords(const CredentialContext& context, ServerRecordOptio
     : context_(context),
       options_(std::move(options)),
       admin_record_(api::record_name("user", "admin")),
-      timer_(context.clock.timer(*this)),
       update_(context, *this) {
   subscription_ += context_.store.subscribe({this, &ServerRecords::on_change});
   std::erase_if(options_.first_tokens, [this](const BootstrapToken& token) {
@@ -89,7 +88,7 @@ ServerRecords::ServerRecords(const CredentialContext& context, ServerRecordOptio
 }
 
 void ServerRecords::check() {
-  timer_->arm(context_.clock.now());
+  writer_.schedule_now();
 }
 
 bool ServerRecords::is_token_pending() const {
@@ -100,8 +99,8 @@ void ServerRecords::on_change(const api::Change& change) {
   if (change.after->name() == admin_record_) check();
 }
 
-void ServerRecords::on_alarm(port::Timer&) {
-  if (update_.is_running() || storing_token_) return;
+void ServerRecords::reconcile() {
+  if (update_.is_running()) return;
   if (!options_.first_tokens.empty())
     return start(Task::kToken, api::record_name("token", options_.first_tokens.back().id));
   json::Tree tree;
@@ -151,18 +150,20 @@ Result<std::string> ServerRecords::revise(json::Node record) {
 void ServerRecords::on_updated(Result<> outcome) {
   refused_admin_.clear();
   if (!outcome) {
-    const bool has_warned = backoff_.delay() >= kWarnAtRetryDelay;
-    if (backoff_.next() >= kWarnAtRetryDelay && !has_warned)
-      LOG(kWarn, "cluster: cannot write a credential record yet",
-          kv("error", outcome.error().message));
-    return timer_->arm(context_.clock.now() + backoff_.delay());
+    warn_if_lasting(outcome.error());
+    return writer_.back_off();
   }
   if (task_ == Task::kToken && !token_stored_) return store_token();
   if (task_ == Task::kToken) options_.first_tokens.pop_back();
   token_stored_ = false;
   if (task_ == Task::kAdmin) LOG(kInfo, "cluster: the administrator's kubeconfig was renewed");
-  backoff_.reset();
+  has_warned_ = false;
   check();
+}
+
+void ServerRecords::warn_if_lasting(const Error& error) {
+  if (writer_.backoff_delay() >= kWarnAtRetryDelay && !std::exchange(has_warned_, true))
+    LOG(kWarn, "cluster: cannot write a credential record yet", kv("error", error.message));
 }
 
 void ServerRecords::store_token() {
@@ -170,14 +171,12 @@ void ServerRecords::store_token() {
   api::Call call;
   call.key = {&api::kSecret, std::string(kTokenNamespace), token_secret_name(token.id)};
   call.body = token_secret_body(token);
-  storing_token_ = true;
-  calls_ += context_.client.submit(std::move(call), {this, &ServerRecords::on_answer});
+  writer_.submit(std::move(call), {this, &ServerRecords::on_answer});
 }
 
 void ServerRecords::on_answer(Result<api::ObjectRef> answer) {
-  storing_token_ = false;
   token_stored_ = answer || answer.error().code == Code::kAlreadyExists;
-  token_stored_ ? check() : on_updated(answer.error());
+  if (!token_stored_) warn_if_lasting(answer.error());
 }
 
 std::string ServerRecords::names_text() const {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "base/backoff.h"
+#include "api/writer.h"
 #include "cluster/rotation/ca_rotation.h"
 #include "cluster/tokens/bootstrap_token.h"
 
@@ -34,7 +34,7 @@ Result<std::string> add_certificate(json::Node record,
                                     const Identity& identity,
                                     const ClusterTime& time);
 
-class ServerRecords final : RecordUpdate::Editor, port::Alarm {
+class ServerRecords final : RecordUpdate::Editor {
  public:
   ServerRecords(const CredentialContext& context, ServerRecordOptions options);
   ServerRecords(const ServerRecords&) = delete;
@@ -49,8 +49,9 @@ class ServerRecords final : RecordUpdate::Editor, port::Alarm {
   void on_updated(Result<> outcome) override;
   void on_change(const api::Change& change);
   void on_answer(Result<api::ObjectRef> answer);
-  void on_alarm(port::Timer& timer) override;
+  void reconcile();
   void store_token();
+  void warn_if_lasting(const Error& error);
   void start(Task task, std::string record);
   std::string names_text() const;
   std::string admin_list_text(json::Node record) const;  // empty: it is up to date
@@ -59,14 +60,15 @@ class ServerRecords final : RecordUpdate::Editor, port::Alarm {
   CredentialContext context_;
   ServerRecordOptions options_;
   const std::string admin_record_;
-  std::unique_ptr<port::Timer> timer_;
   RecordUpdate update_;
   Task task_ = Task::kToken;
   bool token_stored_ = false;
-  bool storing_token_ = false;
   std::string refused_admin_;  // the certificate that the running update replaces
-  Backoff backoff_{milliseconds(40), seconds(5)};
-  Handle calls_;
+  bool has_warned_ = false;
+  api::Writer writer_{context_.client,
+                      context_.clock,
+                      {{milliseconds(40), seconds(5)}},
+                      {this, &ServerRecords::reconcile}};
   Handle subscription_;
 };
 

@@ -53,10 +53,10 @@ SettingsKeeper::SettingsKeeper(const RecordContext& context,
       given_(std::move(given)),
       listener_(listener),
       update_(context, *this),
-      check_(context.clock.timer(*this)),
+
       notify_(context.clock.timer(*this)) {
   subscription_ += context_.store.subscribe({this, &SettingsKeeper::on_change});
-  check_->arm(context_.clock.now());
+  writer_.schedule();
   notify_later();
 }
 
@@ -73,15 +73,23 @@ void SettingsKeeper::on_change(const api::Change& change) {
   const bool is_record = &object.kind() == &api::kConfigMap && object.name() == record_name_;
   if (is_record) notify_later();
   if (is_record || (&object.kind() == &api::kService && object.name() == "kubernetes"))
-    check_->arm(context_.clock.now() + backoff_.delay());
+    writer_.schedule();
 }
 
-void SettingsKeeper::on_alarm(port::Timer& timer) {
-  // If it is damaged here, its repair is a change.
-  if (!context_.store.find(api::kConfigMap, api::kRecordNamespace, record_name_)) return;
+// If it is damaged here, its repair is a change.
+bool SettingsKeeper::is_record_readable() const {
+  return context_.store.find(api::kConfigMap, api::kRecordNamespace, record_name_).has_value();
+}
+
+void SettingsKeeper::on_alarm(port::Timer&) {
+  if (is_record_readable()) listener_.on_settings(cluster_settings(context_.store, given_));
+}
+
+void SettingsKeeper::reconcile() {
+  if (!is_record_readable()) return;
   const SettingsRecord stored = stored_settings(context_.store);
   const SettingsRecord wanted = with_own_options(stored, given_, context_.store);
-  if (&timer == notify_.get()) return listener_.on_settings(wanted.values);
+
   if (wanted == stored) return publish_for_agents(stored.values);
   if (!update_.is_running()) update_.start(record_name_);
 }
@@ -95,8 +103,8 @@ Result<std::string> SettingsKeeper::revise(json::Node record) {
 }
 
 void SettingsKeeper::on_updated(Result<> outcome) {
-  if (outcome) backoff_.reset();
-  check_->arm(context_.clock.now() + (outcome ? Duration{} : backoff_.next()));
+  if (outcome) return writer_.schedule_now();
+  writer_.back_off();
 }
 
 void SettingsKeeper::publish_for_agents(const SettingValues& values) {
@@ -115,11 +123,7 @@ void SettingsKeeper::publish_for_agents(const SettingValues& values) {
   call.key = {&api::kService, "default", "kubernetes"};
   call.body = json::write(tree.root());
   call.expected_version = service->version();  // A server that lags must not undo a change.
-  calls_ += client_.submit(std::move(call), {this, &SettingsKeeper::on_answer});
-}
-
-void SettingsKeeper::on_answer(Result<api::ObjectRef> answer) {
-  on_updated(answer ? Result<>() : answer.error());
+  writer_.submit(std::move(call));
 }
 
 }  // namespace coracle::cluster

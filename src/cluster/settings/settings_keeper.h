@@ -7,7 +7,7 @@
 #include <string>
 
 #include "api/credential_records.h"
-#include "base/backoff.h"
+#include "api/writer.h"
 #include "cluster/record_update.h"
 #include "cluster/settings/settings.h"
 
@@ -39,8 +39,9 @@ class SettingsKeeper final : RecordUpdate::Editor, port::Alarm {
   Result<std::string> revise(json::Node record) override;
   void on_updated(Result<> outcome) override;
   void on_change(const api::Change& change);
-  void on_answer(Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
+  bool is_record_readable() const;
+  void reconcile();
   void notify_later();
   void publish_for_agents(const SettingValues& values);
 
@@ -50,10 +51,11 @@ class SettingsKeeper final : RecordUpdate::Editor, port::Alarm {
   Listener& listener_;
   const std::string record_name_ = api::settings_record_name();
   RecordUpdate update_;
-  std::unique_ptr<port::Timer> check_;
   std::unique_ptr<port::Timer> notify_;
-  Backoff backoff_{milliseconds(100), seconds(10)};
-  Handle calls_;
+  api::Writer writer_{client_,
+                      context_.clock,
+                      {{milliseconds(100), seconds(10)}},
+                      {this, &SettingsKeeper::reconcile}};
   Handle subscription_;
 };
 

@@ -11,7 +11,6 @@ namespace {
 
 constexpr int64_t kFirstDayMinutes = 24 * 60;
 constexpr Duration kCountEvery = minutes(10);
-constexpr Duration kRetryAfterFailure = seconds(5);
 
 api::Call count_down_call(const api::Object& secret, int64_t minutes_left) {
   json::Tree tree;
@@ -65,25 +64,20 @@ Result<std::vector<BootstrapToken>> first_tokens(const Config& config) {
 
 FirstTokenWindow::FirstTokenWindow(api::Client& client, port::Clock& clock)
     : client_(client),
-      clock_(clock),
-      timer_(clock.timer(*this)) {
+      clock_(clock) {
   subscription_ += client_.subscribe({this, &FirstTokenWindow::on_change});
-  timer_->arm(clock_.now());
+  writer_.schedule();
 }
 
 void FirstTokenWindow::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
   if (change.type == api::ChangeType::kAdded && &object.kind() == &api::kSecret &&
-      object.name().starts_with(token_secret_name("")) && !timer_->armed())
-    timer_->arm(clock_.now());
-}
-
-void FirstTokenWindow::on_answer(Result<api::ObjectRef> answer) {
-  if (!answer) timer_->arm(clock_.now() + kRetryAfterFailure);
+      object.name().starts_with(token_secret_name("")) && !counted_until_)
+    writer_.schedule();
 }
 
 // A token of release 0.2.0 has no minutes, and its first day is over.
-void FirstTokenWindow::on_alarm(port::Timer&) {
+void FirstTokenWindow::count_down() {
   const Mono now = clock_.now();
   const int64_t passed = (now - counted_until_.value_or(now)).ns / minutes(1).ns;
   counted_until_.reset();
@@ -92,13 +86,11 @@ void FirstTokenWindow::on_alarm(port::Timer&) {
     const BootstrapToken token = read_token_secret(secret->parse(tree));
     if (token.role != "server" || token.description != kFirstTokenDescription) continue;
     const int64_t left = token.server_minutes.value_or(0) - passed;
-    if (passed > 0 || left <= 0)
-      calls_ +=
-          client_.submit(count_down_call(*secret, left), {this, &FirstTokenWindow::on_answer});
+    if (passed > 0 || left <= 0) writer_.submit(count_down_call(*secret, left));
     if (left <= 0)
       LOG(kInfo, "cluster: the first server's token now admits only agents", kv("id", token.id));
     counted_until_ = now;
-    timer_->arm(now + kCountEvery);
+    writer_.schedule(kCountEvery);
   }
 }
 

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "api/client.h"
+#include "api/writer.h"
 #include "cluster/tokens/bootstrap_token.h"
 #include "config/config.h"
 #include "port/clock.h"
@@ -19,7 +20,7 @@ inline constexpr std::string_view kFirstTokenDescription = "from --token of the 
 Result<std::vector<BootstrapToken>> first_tokens(const Config& config);
 
 // It runs on the leader, counts the minutes down in the token's Secret, and then changes its role.
-class FirstTokenWindow final : port::Alarm {
+class FirstTokenWindow final {
  public:
   FirstTokenWindow(api::Client& client, port::Clock& clock);
   FirstTokenWindow(const FirstTokenWindow&) = delete;
@@ -27,14 +28,13 @@ class FirstTokenWindow final : port::Alarm {
 
  private:
   void on_change(const api::Change& change);
-  void on_answer(Result<api::ObjectRef> answer);
-  void on_alarm(port::Timer& timer) override;
+  void count_down();
 
   api::Client& client_;
   port::Clock& clock_;
-  const std::unique_ptr<port::Timer> timer_;
   std::optional<Mono> counted_until_;  // unset: no token is being counted down
-  Handle calls_;
+  api::Writer writer_{
+      client_, clock_, {{seconds(5), seconds(5)}}, {this, &FirstTokenWindow::count_down}};
   Handle subscription_;
 };
 

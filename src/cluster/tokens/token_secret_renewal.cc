@@ -13,24 +13,23 @@ namespace {
 
 constexpr size_t kSliceBytes = 256 * 1024;
 constexpr Duration kBetweenSlices = milliseconds(5);
-constexpr Duration kRetryAfter = seconds(1);
 
 }  // namespace
 
 void TokenSecretRenewal::start(std::string key_pem) {
-  calls_.cancel();
+  writer_.cancel();
   key_ = std::move(key_pem);
   after_.clear();
-  timer_->arm(clock_.now());
+  writer_.schedule();
 }
 
-void TokenSecretRenewal::on_alarm(port::Timer&) {
+void TokenSecretRenewal::scan() {
   slice_bytes_ = 0;
   asking_.clear();
   client_.state().list_after(api::kSecret, std::string(after_), *this);
   if (!asking_.empty()) return;
   if (slice_bytes_ < kSliceBytes) return key_.clear();
-  timer_->arm(clock_.now() + kBetweenSlices);
+  writer_.schedule(kBetweenSlices);
 }
 
 bool TokenSecretRenewal::has_old_token(const api::Object& secret) const {
@@ -54,20 +53,19 @@ bool TokenSecretRenewal::visit(const api::ObjectRef& secret) {
   call.key = {&api::kSecret, std::string(secret->ns()), std::string(secret->name())};
   call.body = R"({"data":{"token":null}})";
   call.expected_version = secret->version();
-  calls_ += client_.submit(std::move(call), {this, &TokenSecretRenewal::on_answer});
+  writer_.submit(std::move(call), {this, &TokenSecretRenewal::on_answer});
   return false;
 }
 
 void TokenSecretRenewal::on_answer(Result<api::ObjectRef> answer) {
   const Code code = answer ? Code::kNotFound : answer.error().code;
-  if (code == Code::kConflict) return timer_->arm(clock_.now() + kBetweenSlices);
-  if (code == Code::kUnavailable || code == Code::kTimeout || code == Code::kTooManyRequests)
-    return timer_->arm(clock_.now() + kRetryAfter);
+  if (code == Code::kConflict || code == Code::kUnavailable || code == Code::kTimeout ||
+      code == Code::kTooManyRequests)
+    return;
   if (code != Code::kNotFound)
     LOG(kWarn, "cluster: cannot renew the token of a Secret; create it again",
         kv("secret", asking_), kv("error", answer.error().message));
   after_ = asking_;
-  timer_->arm(clock_.now());
 }
 
 }  // namespace coracle::cluster

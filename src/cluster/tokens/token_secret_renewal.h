@@ -7,16 +7,14 @@
 #include <string>
 
 #include "api/client.h"
+#include "api/writer.h"
 #include "port/clock.h"
 
 namespace coracle::cluster {
 
-class TokenSecretRenewal final : api::Visitor, port::Alarm {
+class TokenSecretRenewal final : api::Visitor {
  public:
-  TokenSecretRenewal(api::Client& client, port::Clock& clock)
-      : client_(client),
-        clock_(clock),
-        timer_(clock.timer(*this)) {}
+  TokenSecretRenewal(api::Client& client, port::Clock& clock) : client_(client), clock_(clock) {}
   TokenSecretRenewal(const TokenSecretRenewal&) = delete;
   TokenSecretRenewal& operator=(const TokenSecretRenewal&) = delete;
 
@@ -26,17 +24,17 @@ class TokenSecretRenewal final : api::Visitor, port::Alarm {
  private:
   bool visit(const api::ObjectRef& secret) override;
   void on_answer(Result<api::ObjectRef> answer);
-  void on_alarm(port::Timer& timer) override;
+  void scan();
   bool has_old_token(const api::Object& secret) const;
 
   api::Client& client_;
   port::Clock& clock_;
-  std::unique_ptr<port::Timer> timer_;
   std::string key_;
   std::string after_;   // storage key of the last Secret that is done
   std::string asking_;  // likewise, of the one that is being written
   size_t slice_bytes_ = 0;
-  Handle calls_;
+  api::Writer writer_{
+      client_, clock_, {{milliseconds(5), seconds(1)}}, {this, &TokenSecretRenewal::scan}};
 };
 
 }  // namespace coracle::cluster

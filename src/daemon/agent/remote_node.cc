@@ -13,7 +13,6 @@ namespace coracle::daemon {
 namespace {
 
 constexpr Duration kWaitForServers = seconds(2);
-constexpr Duration kCreateRetryAfter = seconds(2);
 
 bool has_encryption_role(const api::State& state, std::string_view name) {
   const api::ObjectRef node = state.get(api::kNode, {}, name);
@@ -31,7 +30,6 @@ RemoteNode::RemoteNode(AgentState& state, ApiConnection& connection, Options opt
       cached_range_(own_pod_range(client_.state(), state.layout.node_name)),
       was_encrypted_(has_encryption_role(client_.state(), state.layout.node_name)),
       wait_for_servers_(state.platform.clock().timer(*this)),
-      create_retry_(state.platform.clock().timer(*this)),
       node_(state.platform.make_node(state.config)),
       kubelet_(state.platform,
                client_,
@@ -84,7 +82,7 @@ void RemoteNode::try_to_start() {
 
 // It was there when this device joined; somebody has deleted it since.
 void RemoteNode::create_node_object() {
-  if (create_retry_->armed() || !client_.complete()) return;
+  if (writer_.is_busy() || !client_.complete()) return;
   api::Call call;
   call.key = {&api::kNode, {}, state_.layout.node_name};
   call.body = cluster::new_node_body(state_.layout.node_name, {},
@@ -93,14 +91,7 @@ void RemoteNode::create_node_object() {
     api::request_encryption(tree.root());
     call.body = json::write(tree.root());
   }
-  calls_ += client_.submit(std::move(call), {this, &RemoteNode::on_answer});
-  create_retry_->arm(state_.platform.clock().now() + kCreateRetryAfter);
-}
-
-void RemoteNode::on_answer(Result<api::ObjectRef> answer) {
-  if (!answer && answer.error().code != Code::kAlreadyExists)
-    error_log_.log(state_.platform.clock().now(), "daemon: cannot register the Node",
-                   answer.error());
+  writer_.submit(std::move(call));
 }
 
 Result<> RemoteNode::start(const Networks& pods) {

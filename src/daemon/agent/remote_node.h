@@ -6,7 +6,7 @@
 #include <memory>
 #include <optional>
 
-#include "base/log_problems.h"
+#include "api/writer.h"
 #include "cluster/report/node_condition.h"
 #include "cluster/report/quarantine_report.h"
 #include "cluster/settings/settings.h"
@@ -40,7 +40,6 @@ class RemoteNode final : public ApiConnection::Node, port::Alarm, port::TurnEnd 
 
   void on_state_complete() override { state_.platform.clock().at_turn_end(*this); }
   void on_change(const api::Change& change);
-  void on_answer(Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
   void on_turn_end() override;
   void try_to_start();
@@ -57,13 +56,14 @@ class RemoteNode final : public ApiConnection::Node, port::Alarm, port::TurnEnd 
   const bool was_encrypted_;  // by the cache
   Stage stage_ = Stage::kWaitingForState;
   std::unique_ptr<port::Timer> wait_for_servers_;  // The cache is not used while it is armed.
-  std::unique_ptr<port::Timer> create_retry_;
-  RetryErrorLog error_log_;
   std::unique_ptr<cluster::NodeCondition> ignored_options_;
   std::unique_ptr<cluster::QuarantineReport> quarantine_report_;
   std::unique_ptr<LocalNode> node_;
   KubeletServer kubelet_;
-  Handle calls_;
+  api::Writer writer_{client_,
+                      state_.platform.clock(),
+                      {{seconds(2), seconds(2)}, "daemon: cannot register the Node"},
+                      [this] { state_.platform.clock().at_turn_end(*this); }};
   Handle subscription_;
 };
 

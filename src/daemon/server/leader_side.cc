@@ -24,9 +24,7 @@ namespace {
 using apiserver::LocalUser;
 
 constexpr Duration kRetryAfter = seconds(1);
-constexpr Duration kLeaseRetryAfter = seconds(10);
 constexpr int64_t kLeaseSeconds = INT32_MAX;
-constexpr uint64_t kLeaseWrite = 1;  // the token of such a call
 constexpr Duration kTransferInterval = seconds(10);
 constexpr std::string_view kLeases[] = {"kube-controller-manager", "kube-scheduler"};
 
@@ -177,7 +175,7 @@ void LeaderSide::on_change(const api::Change& change) {
     return;
   published_.clear();
   // The controllers first remove the endpoints of a Service that was deleted.
-  if (change.type == api::ChangeType::kDeleted) publish_not_before_ = clock_.now() + kRetryAfter;
+  if (change.type == api::ChangeType::kDeleted) address_writer_.pause(kRetryAfter);
   if (!poll_->armed()) poll_->arm(clock_.now() + kRetryAfter);
 }
 
@@ -265,8 +263,7 @@ void LeaderSide::recall_ready_servers() {
 // A lone server's endpoints are made when its API starts.
 void LeaderSide::publish_servers() {
   readiness_.observe(store_.membership().standing(), clock_.now());
-  if (clock_.now() < publish_not_before_)
-    return poll_->arm(std::min(publish_not_before_, clock_.now() + readiness_.poll_interval()));
+  if (address_writer_.is_paused()) return;
   std::string all_hosts;
   std::string forwards;
   std::vector<port::Endpoint> ready;
@@ -288,9 +285,8 @@ void LeaderSide::publish_servers() {
   if (servers == published_) return;
   published_ = std::move(servers);
   const bool is_patch = static_cast<bool>(store_.get(api::kEndpointSlice, "default", "kubernetes"));
-  write(api::kEndpointSlice, "default", "kubernetes",
-        slice_body(ready, all_hosts, forwards, is_patch));
-  write(api::kEndpoints, "default", "kubernetes", endpoints_body(ready));
+  write_addresses(api::kEndpointSlice, slice_body(ready, all_hosts, forwards, is_patch));
+  write_addresses(api::kEndpoints, endpoints_body(ready));
 }
 
 bool LeaderSide::holds_lease(std::string_view name) const {
@@ -301,18 +297,13 @@ bool LeaderSide::holds_lease(std::string_view name) const {
 }
 
 void LeaderSide::publish_leases() {
-  if (holds_leases_ || writes_pending_ > 0 || !store_.get(api::kNamespace, {}, "kube-system"))
+  if (holds_leases_ || lease_writer_.is_busy() || !store_.get(api::kNamespace, {}, "kube-system"))
     return;
   for (const std::string_view lease : kLeases) {
-    if (holds_lease(lease)) continue;
-    if (clock_.now() < leases_not_before_) {
-      if (!poll_->armed()) poll_->arm(clock_.now() + kRetryAfter);
-      return;
-    }
-    publish_leader(lease);
+    if (!holds_lease(lease)) publish_leader(lease);
   }
-  holds_leases_ = writes_pending_ == 0;
-  if (writes_pending_ > 0) leases_not_before_ = clock_.now() + kRetryAfter;
+  holds_leases_ = !lease_writer_.is_writing();
+  if (!holds_leases_) lease_writer_.pause(kRetryAfter);
 }
 
 // Written only when another server takes over. It is never renewed, so it must not expire.
@@ -330,35 +321,26 @@ void LeaderSide::publish_leader(std::string_view name) {
   spec.set("acquireTime", std::string_view(now));
   spec.set("renewTime", std::string_view(now));
   spec.set("leaseTransitions", static_cast<int64_t>(store_.membership().standing().term));
-  write(api::kLease, "kube-system", name, json::write(lease));
+  lease_writer_.submit(create_or_patch(api::kLease, "kube-system", name, json::write(lease)));
 }
 
-void LeaderSide::write(const api::Kind& kind,
-                       std::string_view ns,
-                       std::string_view name,
-                       std::string body) {
+api::Call LeaderSide::create_or_patch(const api::Kind& kind,
+                                      std::string_view ns,
+                                      std::string_view name,
+                                      std::string body) const {
   const bool there = static_cast<bool>(store_.get(kind, ns, name));
   api::Call call;
   call.verb = there ? api::CallVerb::kMergePatch : api::CallVerb::kCreate;
   call.key = {&kind, std::string(ns), std::string(name)};
   call.body = std::move(body);
-  ++writes_pending_;
-  calls_ += own_client_.submit(
-      std::move(call), [this, token = &kind == &api::kLease ? kLeaseWrite : 0](
-                           Result<api::ObjectRef> answer) { on_answer(token, std::move(answer)); });
+  return call;
 }
 
-void LeaderSide::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
-  if (--writes_pending_ == 0) clock_.at_turn_end(*this);
-  if (answer || !leading_) return;
-  if (token == kLeaseWrite) {
-    leases_not_before_ = clock_.now() + kLeaseRetryAfter;
-    return;
-  }
-  error_log_.log(clock_.now(), "daemon: cannot publish the API server addresses", answer.error());
-  published_.clear();
-  publish_not_before_ = clock_.now() + kRetryAfter;
-  poll_->arm(publish_not_before_);
+void LeaderSide::write_addresses(const api::Kind& kind, std::string body) {
+  address_writer_.submit(create_or_patch(kind, "default", "kubernetes", std::move(body)),
+                         [this](const Result<api::ObjectRef>& answer) {
+                           if (!answer) published_.clear();
+                         });
 }
 
 }  // namespace coracle::daemon

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "api/network/address_pool.h"
+#include "api/writer.h"
 #include "apiserver/local_client.h"
-#include "base/log_problems.h"
 #include "budget/shares.h"
 #include "cluster/host.h"
 #include "cluster/server_readiness.h"
@@ -65,7 +65,6 @@ class LeaderSide final : port::TurnEnd, port::Alarm, controllers::Signer {
   void on_change(const api::Change& change);
   void on_turn_end() override;
   void on_alarm(port::Timer&) override { clock_.at_turn_end(*this); }
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
   Result<std::string> sign(const pki::CertificateOptions& options,
                            std::string_view public_key) override {
     return pki::certify_der(options, public_key, options_.authority, random_);
@@ -78,7 +77,11 @@ class LeaderSide final : port::TurnEnd, port::Alarm, controllers::Signer {
   bool holds_lease(std::string_view name) const;
   void publish_leases();
   void publish_leader(std::string_view name);
-  void write(const api::Kind& kind, std::string_view ns, std::string_view name, std::string body);
+  api::Call create_or_patch(const api::Kind& kind,
+                            std::string_view ns,
+                            std::string_view name,
+                            std::string body) const;
+  void write_addresses(const api::Kind& kind, std::string body);
 
   port::Clock& clock_;
   port::Random& random_;
@@ -95,19 +98,21 @@ class LeaderSide final : port::TurnEnd, port::Alarm, controllers::Signer {
   cluster::ServerReadiness readiness_;
   std::string published_;         // the servers as last submitted; empty: to be written again
   bool holds_leases_ = false;     // known since they last changed
-  Mono publish_not_before_;       // after a failure
   bool keeps_endpoints_ = false;  // it has had other members or a port forward while it led
   raft::Term announced_ = 0;      // in the log
   raft::Term counted_term_ = 0;
-  size_t writes_pending_ = 0;
-  Mono leases_not_before_;
   std::map<raft::NodeId, ServerRecord> records_;  // read since they last changed
   uint64_t first_commit_ = 0;                     // of this term
   Mono transfer_not_before_;
-  RetryErrorLog error_log_;
   bool started_ = false;
   bool leading_ = false;
-  Handle calls_;
+  api::Writer lease_writer_{
+      own_client_, clock_, {{seconds(10), seconds(10)}}, [this] { clock_.at_turn_end(*this); }};
+  api::Writer address_writer_{
+      own_client_,
+      clock_,
+      {{seconds(1), seconds(1)}, "daemon: cannot publish the API server addresses"},
+      [this] { clock_.at_turn_end(*this); }};
   Handle member_change_;
   Handle subscription_;
 };

@@ -38,7 +38,6 @@ PeerRoutes::PeerRoutes(api::Client& client,
       retry_(clock.timer(*this)) {}
 
 void PeerRoutes::start() {
-  started_ = true;
   subscription_ += client_.subscribe({this, &PeerRoutes::on_change});
   const Result<std::vector<Cidr>> present = links_.routes_via_gateways();
   for (const Cidr& route : present ? *present : std::vector<Cidr>())

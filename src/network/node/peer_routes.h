@@ -79,7 +79,6 @@ class PeerRoutes final : port::TurnEnd, port::Alarm {
   std::unique_ptr<port::Timer> retry_;
   api::Pacer pacer_{clock_, *this};
   std::vector<Ip> host_addresses_;
-  bool started_ = false;
   Handle subscription_;
 };
 

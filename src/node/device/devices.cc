@@ -56,11 +56,11 @@ void Devices::start(std::unique_ptr<DeviceHost> host) {
     advertise(pattern.resource);
   if (options_.listens_at_start) listen_for_plugins();
   if (options_.patterns.empty() && state_.slices == 0) return schedule();
-  PublisherListener& listener = *this;
-  publisher_ =
-      std::make_unique<SlicePublisher>(client_, ports_.clock, options_.node_name, listener);
+
+  publisher_ = std::make_unique<SlicePublisher>(client_, ports_.clock, options_.node_name,
+                                                [this] { schedule(); });
   subscription_ += client_.subscribe({this, &Devices::on_change});
-  is_subscribed_ = true;
+
   on_files_changed();
 }
 

@@ -38,8 +38,7 @@ class Devices final : port::FileEvents,
                       port::TurnEnd,
                       port::Alarm,
                       CheckpointListener,
-                      PluginListener,
-                      PublisherListener {
+                      PluginListener {
  public:
   Devices(const DevicePorts& ports, api::Client& client, DeviceOptions options);
   Devices(const Devices&) = delete;
@@ -80,7 +79,6 @@ class Devices final : port::FileEvents,
   void on_alarm(port::Timer&) override { wake(); }
   void on_checkpoint_durable() override { wake(); }
   void on_plugins_changed() override;
-  void on_publisher_ready() override { schedule(); }
   void wake();
   void listen_for_plugins();
   void advertise(const std::string& resource);
@@ -133,7 +131,6 @@ class Devices final : port::FileEvents,
   ContainerKey prepared_for_;
   ContainerDevices prepared_;
   std::vector<DeviceGrant> prepared_grants_;
-  bool is_subscribed_ = false;
   bool must_wake_ = false;
   Handle subscription_;
 };

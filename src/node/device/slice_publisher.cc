@@ -53,12 +53,10 @@ void put_device(json::Node row, const PublishedDevice& published) {
 SlicePublisher::SlicePublisher(api::Client& client,
                                port::Clock& clock,
                                std::string node_name,
-                               PublisherListener& listener)
+                               Callback<> on_ready)
     : client_(client),
-      clock_(clock),
       node_name_(std::move(node_name)),
-      listener_(listener),
-      retry_(clock.timer(*this)) {}
+      writer_(client, clock, {{milliseconds(200), seconds(30)}}, std::move(on_ready)) {}
 
 std::string SlicePublisher::name_of(int64_t index) const {
   return api::slice_name_prefix(node_name_) + std::to_string(index);
@@ -70,7 +68,7 @@ void SlicePublisher::publish(const std::vector<PublishedDevice>& devices, int64_
   const auto wanted = static_cast<int64_t>((devices.size() + kEach - 1) / kEach);
   if (std::exchange(deleted_, -1) == slices - 1 && slices > 0) --slices;
   slices = std::max(slices, wanted);
-  if (is_pending_ || retry_->armed() || !node) return;
+  if (writer_.is_busy() || !node) return;
   written_.resize(static_cast<size_t>(wanted));
   for (int64_t index = 0; index < wanted; ++index) {
     json::Tree tree;
@@ -127,30 +125,25 @@ void SlicePublisher::submit(api::CallVerb verb, int64_t index, std::string body)
   call.verb = verb;
   call.key = {&api::kResourceSlice, {}, name_of(index)};
   call.body = std::move(body);
-  is_pending_ = true;
   deleting_ = verb == api::CallVerb::kDelete ? index : -1;
-  calls_ += client_.submit(
-      std::move(call), [this, token = static_cast<uint64_t>(index)](Result<api::ObjectRef> answer) {
-        on_answer(token, std::move(answer));
-      });
+  writer_.submit(std::move(call), [this, index](Result<api::ObjectRef> answer) {
+    on_answer(static_cast<size_t>(index), std::move(answer));
+  });
 }
 
-void SlicePublisher::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
-  is_pending_ = false;
+void SlicePublisher::on_answer(size_t index, Result<api::ObjectRef> answer) {
   const Code code = answer ? Code::kInternal : answer.error().code;
   // The Node authorizer refuses what does not exist.
   const bool is_gone = deleting_ >= 0 && (code == Code::kNotFound || code == Code::kForbidden);
   if (answer || is_gone) {
     deleted_ = deleting_;
-    if (answer && *answer && token < written_.size())
-      written_[static_cast<size_t>(token)].version = (*answer)->version();
+    if (answer && *answer && index < written_.size())
+      written_[index].version = (*answer)->version();
     has_warned_ = false;
-    backoff_.reset();
     // The watch may show a deletion later than its answer.
-    if (deleting_ >= 0) return retry_->arm(clock_.now() + seconds(1));
-    return listener_.on_publisher_ready();
+    if (deleting_ >= 0) writer_.pause(seconds(1));
+    return;
   }
-  retry_->arm(clock_.now() + backoff_.next());
   if (code == Code::kConflict || code == Code::kAlreadyExists || std::exchange(has_warned_, true))
     return;
   log_api_error("node: cannot publish the devices as a ResourceSlice", answer.error());

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "api/client.h"
-#include "base/backoff.h"
+#include "api/writer.h"
 #include "node/device/local_devices.h"
 #include "port/clock.h"
 
@@ -24,20 +24,12 @@ struct PublishedDevice {
   std::vector<Taint> taints;
 };
 
-class PublisherListener {
- public:
-  virtual void on_publisher_ready() = 0;  // call publish() again
-
- protected:
-  ~PublisherListener() = default;
-};
-
-class SlicePublisher final : port::Alarm {
+class SlicePublisher final {
  public:
   SlicePublisher(api::Client& client,
                  port::Clock& clock,
                  std::string node_name,
-                 PublisherListener& listener);
+                 Callback<> on_ready);  // It should call publish() again.
   SlicePublisher(const SlicePublisher&) = delete;
   SlicePublisher& operator=(const SlicePublisher&) = delete;
 
@@ -46,19 +38,13 @@ class SlicePublisher final : port::Alarm {
   void publish(const std::vector<PublishedDevice>& devices, int64_t& slices);
 
  private:
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
-  void on_alarm(port::Timer&) override { listener_.on_publisher_ready(); }
+  void on_answer(size_t index, Result<api::ObjectRef> answer);
   bool write(const api::Object& node, int64_t index, json::Node spec);
   void submit(api::CallVerb verb, int64_t index, std::string body);
   std::string name_of(int64_t index) const;
 
   api::Client& client_;
-  port::Clock& clock_;
   const std::string node_name_;
-  PublisherListener& listener_;
-  std::unique_ptr<port::Timer> retry_;
-  Backoff backoff_{milliseconds(200), seconds(30)};
-  bool is_pending_ = false;
   bool has_warned_ = false;
   int64_t deleting_ = -1;
   int64_t deleted_ = -1;
@@ -68,7 +54,7 @@ class SlicePublisher final : port::Alarm {
     uint64_t version = 0;
   };
   std::vector<Written> written_;
-  Handle calls_;
+  api::Writer writer_;
 };
 
 }  // namespace coracle::node

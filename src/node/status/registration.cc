@@ -28,8 +28,6 @@ constexpr int64_t kKubeletLeaseSeconds = 40;
 constexpr Duration kLeaseEvery = seconds(10);
 constexpr Duration kLeaseRetry = seconds(1);
 constexpr Duration kReportEvery = minutes(30);
-constexpr uint64_t kNodeCall = 1;
-constexpr uint64_t kLeaseCall = 2;
 
 int64_t half_hour(Wall now) {
   return now.ns / kReportEvery.ns;
@@ -92,15 +90,14 @@ void Registration::on_alarm(port::Timer&) {
 
 void Registration::on_turn_end() {
   ensure_network();
-  const bool beat = !lease_pending_ && clock_.now() >= lease_due_;
+  const bool beat = !lease_call_.is_pending() && clock_.now() >= lease_due_;
   if ((beat && !has_fast_heartbeat_) || clock_.now() >= tick_due_) {
     tick_due_ = clock_.now() + kLeaseEvery;
     sources_->listener.on_lease_tick();
   }
   sync_node();
   if (beat) renew_lease();
-  Mono next = lease_pending_ ? tick_due_ : std::min(lease_due_, tick_due_);
-  if (node_not_before_ > clock_.now()) next = std::min(next, node_not_before_);
+  const Mono next = lease_call_.is_pending() ? tick_due_ : std::min(lease_due_, tick_due_);
   timer_->arm(std::max(next, clock_.now() + milliseconds(1)));
 }
 
@@ -117,36 +114,31 @@ void Registration::ensure_network() {
         kv("error", network_problem_));
 }
 
-void Registration::submit(api::CallVerb verb, api::Key key, std::string body, uint64_t token) {
+void Registration::write_node(api::CallVerb verb, std::string body) {
   api::Call call;
   call.verb = verb;
-  call.key = std::move(key);
+  call.key = {&api::kNode, {}, options_.node_name};
   call.body = std::move(body);
-  calls_ += client_.submit(std::move(call), [this, token](Result<api::ObjectRef> answer) {
-    on_answer(token, std::move(answer));
-  });
+  sent_status_.clear();
+  node_writer_.submit(std::move(call), {this, &Registration::on_node_answer});
 }
 
-void Registration::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
+void Registration::on_lease_answer(const Result<api::ObjectRef>& answer) {
   schedule();
-  if (token == kLeaseCall) {
-    lease_pending_ = false;
-    if (answer) {
-      has_fast_heartbeat_ = wants_fast_heartbeat_;
-      return;
-    }
-    lease_due_ = clock_.now() + kLeaseRetry;
-    renewed_in_ = -1;
+  if (answer) {
+    has_fast_heartbeat_ = wants_fast_heartbeat_;
     return;
   }
-  node_pending_ = false;
+  lease_due_ = clock_.now() + kLeaseRetry;
+  renewed_in_ = -1;
+}
+
+void Registration::on_node_answer(Result<api::ObjectRef> answer) {
   if (answer) {
-    node_backoff_.reset();
     if (!sent_status_.empty() && *answer) sent_version_ = (*answer)->version();
     return;
   }
   sent_status_.clear();
-  node_not_before_ = clock_.now() + node_backoff_.next();
   if (has_reason(answer.error(), api::kRangeTaken)) is_range_taken_ = true;
   if (answer.error().code != Code::kConflict && answer.error().code != Code::kAlreadyExists)
     log_api_error("node: cannot create or update the Node", answer.error());
@@ -155,7 +147,7 @@ void Registration::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
 // --- The Node
 
 void Registration::sync_node() {
-  if (node_pending_ || clock_.now() < node_not_before_) return;
+  if (node_writer_.is_busy()) return;
   const api::ObjectRef stored = client_.state().get(api::kNode, {}, options_.node_name);
   if (!stored) return create_node();
   json::Tree tree;
@@ -189,10 +181,7 @@ void Registration::create_node() {
   json::Tree taints;
   if (const Result<json::Node> parsed = taints.parse(options_.taints))
     node.object("spec").set("taints", *parsed);
-  node_pending_ = true;
-  sent_status_.clear();
-  submit(api::CallVerb::kCreate, {&api::kNode, {}, options_.node_name}, json::write(node),
-         kNodeCall);
+  write_node(api::CallVerb::kCreate, json::write(node));
 }
 
 // Labels and podCIDR of a Node that was there before. True if a call is under way.
@@ -223,10 +212,7 @@ bool Registration::patch_metadata(json::Node node) {
   if (node["spec"]["podCIDR"].string().empty() && !is_range_taken_)
     api::put_pod_cidrs(patch.object("spec"), options_.pod_cidr);
   if (patch.size() == 0) return false;
-  node_pending_ = true;
-  sent_status_.clear();
-  submit(api::CallVerb::kMergePatch, {&api::kNode, {}, options_.node_name}, json::write(patch),
-         kNodeCall);
+  write_node(api::CallVerb::kMergePatch, json::write(patch));
   return true;
 }
 
@@ -257,11 +243,7 @@ void Registration::patch_status(const api::Object& stored, json::Node node) {
   call.expected_version = stored.version();
   sent_status_ = std::move(text);
   reported_in_ = now_in;
-  node_pending_ = true;
-  calls_ +=
-      client_.submit(std::move(call), [this, token = kNodeCall](Result<api::ObjectRef> answer) {
-        on_answer(token, std::move(answer));
-      });
+  node_writer_.submit(std::move(call), {this, &Registration::on_node_answer});
 }
 
 // Saves an agent's uplink the whole status, twice. A metered one leaves the times as they are.
@@ -282,11 +264,7 @@ void Registration::refresh_times(json::Node status) {
   call.key = {&api::kNode, {}, options_.node_name};
   call.subresource = api::Subresource::kStatus;
   call.body = json::write(patch);
-  node_pending_ = true;
-  calls_ +=
-      client_.submit(std::move(call), [this, token = kNodeCall](Result<api::ObjectRef> answer) {
-        on_answer(token, std::move(answer));
-      });
+  node_writer_.submit(std::move(call), {this, &Registration::on_node_answer});
 }
 
 // --- The Lease
@@ -320,14 +298,15 @@ void Registration::renew_lease() {
     spec.set("renewTime", rfc3339_micro(now));
     renewed_in_ = half_hour(now);
   }
-  lease_pending_ = true;
   // Also while the answer is awaited: no timer in the past.
   Duration every = options_.remote_heartbeat.ns > 0 ? options_.remote_heartbeat : kLeaseEvery;
   if (wants_fast_heartbeat_ || has_fast_heartbeat_) every = api::kFastHeartbeat;
   lease_due_ = clock_.now() + std::min(every, until_next_half_hour(now));
-  submit(stored ? api::CallVerb::kMergePatch : api::CallVerb::kCreate,
-         {&api::kLease, std::string(kLeaseNamespace), options_.node_name}, json::write(lease),
-         kLeaseCall);
+  api::Call call;
+  call.verb = stored ? api::CallVerb::kMergePatch : api::CallVerb::kCreate;
+  call.key = {&api::kLease, std::string(kLeaseNamespace), options_.node_name};
+  call.body = json::write(lease);
+  lease_call_ = client_.submit(std::move(call), {this, &Registration::on_lease_answer});
 }
 
 }  // namespace coracle::node

@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "api/client.h"
-#include "base/backoff.h"
+#include "api/writer.h"
 #include "image/node/store/images.h"
 #include "json/tree.h"
 #include "node/api/node_problem.h"
@@ -61,7 +61,8 @@ class Registration final : port::Alarm, port::TurnEnd {
   void schedule();  // look again at the end of the turn: images changed, the Node was touched
 
  private:
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
+  void on_node_answer(Result<api::ObjectRef> answer);
+  void on_lease_answer(const Result<api::ObjectRef>& answer);
   void on_alarm(port::Timer& timer) override;
   void on_turn_end() override;
   void sync_node();
@@ -70,7 +71,7 @@ class Registration final : port::Alarm, port::TurnEnd {
   void patch_status(const api::Object& stored, json::Node node);
   void refresh_times(json::Node status);
   void renew_lease();
-  void submit(api::CallVerb verb, api::Key key, std::string body, uint64_t token);
+  void write_node(api::CallVerb verb, std::string body);
   void ensure_network();
 
   api::Client& client_;
@@ -84,18 +85,16 @@ class Registration final : port::Alarm, port::TurnEnd {
   bool wants_fast_heartbeat_ = false;
   bool has_fast_heartbeat_ = false;  // The first has been answered.
   bool is_daemon_stopping_ = false;
-  bool node_pending_ = false;
-  bool lease_pending_ = false;
   bool is_range_taken_ = false;  // The controller assigns another, and the daemon starts again.
   Mono tick_due_;
   Mono lease_due_;
-  Mono node_not_before_;
-  Backoff node_backoff_{milliseconds(100), seconds(7)};
   int64_t reported_in_ = -1;  // half hour of the last status, and of the last renewal
   int64_t renewed_in_ = -1;
   std::string sent_status_;  // guards against a server that stores something else than was sent
   uint64_t sent_version_ = 0;
-  Handle calls_;
+  Handle lease_call_;
+  api::Writer node_writer_{
+      client_, clock_, {{milliseconds(100), seconds(7)}}, {this, &Registration::schedule}};
 };
 
 }  // namespace coracle::node

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "update/node/updater.h"
 
+#include "api/writer.h"
 #include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -46,7 +47,6 @@ class Updater::Session final : port::Alarm {
   bool store_report(const api::Object& node);
   bool delays_reboot();
   void on_step_done(UpdateProgress& progress, UpdateWait wait);
-  void on_answer(uint64_t version, Result<api::ObjectRef> answer);
   void on_alarm(port::Timer& timer) override;
 
   Updater& owner_;
@@ -55,11 +55,12 @@ class Updater::Session final : port::Alarm {
   Mono ordered_at_;
   UpdateProgress progress_;
 
-  bool is_confirmed_ = false;  // A write has shown that the Node is no outdated copy.
-  bool is_writing_ = false;
-  uint64_t refused_version_ = 0;
-  Backoff write_backoff_{milliseconds(500), seconds(30)};
-  std::unique_ptr<port::Timer> write_timer_ = clock_.timer(*this);
+  bool is_confirmed_ = false;     // A write has shown that the Node is no outdated copy.
+  uint64_t written_version_ = 0;  // of the Node, at the last write
+  api::Writer writer_{owner_.client_,
+                      clock_,
+                      {{milliseconds(500), seconds(30)}, "node: cannot report the firmware update"},
+                      [this] { clock_.at_turn_end(owner_); }};
 
   bool is_step_due_ = true;
   bool is_interrupted_ = false;
@@ -72,7 +73,6 @@ class Updater::Session final : port::Alarm {
   PullRole role_ = PullRole::kNone;
   Mono shared_until_;
   std::shared_ptr<const void> bundle_in_use_ = std::make_shared<bool>();
-  Handle calls_;
 };
 
 // One step on the real device. It has copies of all that run() needs.
@@ -200,18 +200,16 @@ void Updater::Session::take_order(api::UpdateOrder order) {
 
 // True once the Node has the report.
 bool Updater::Session::store_report(const api::Object& node) {
-  if (is_writing_) return false;
+  if (writer_.is_writing()) return false;
   const std::string stored = api::update_annotation(node, api::kUpdateReportAnnotation);
   if (!is_confirmed_) progress_.report = api::UpdateReport::parse(stored);
   const std::string text = progress_.report.text();
   if (is_confirmed_ && text == stored) return true;
-  if (write_timer_->armed() && node.version() == refused_version_) return false;
-  is_writing_ = true;
-  calls_ +=
-      owner_.client_.submit(api::update_annotation_call(node, api::kUpdateReportAnnotation, text),
-                            [this, token = node.version()](Result<api::ObjectRef> answer) {
-                              on_answer(token, std::move(answer));
-                            });
+  if (writer_.is_paused() && node.version() == written_version_) return false;
+  written_version_ = node.version();
+  writer_.submit(
+      api::update_annotation_call(node, api::kUpdateReportAnnotation, text),
+      [this](const Result<api::ObjectRef>& answer) { is_confirmed_ = is_confirmed_ || answer; });
   return false;
 }
 
@@ -246,22 +244,8 @@ void Updater::Session::on_step_done(UpdateProgress& progress, UpdateWait wait) {
   }
 }
 
-void Updater::Session::on_answer(uint64_t version, Result<api::ObjectRef> answer) {
-  is_writing_ = false;
-  clock_.at_turn_end(owner_);
-  if (answer) {
-    is_confirmed_ = true;
-    return write_backoff_.reset();
-  }
-  if (!write_backoff_.is_active() && answer.error().code != Code::kConflict)
-    log_api_error("node: cannot report the firmware update", answer.error());
-  refused_version_ = version;
-  write_timer_->arm(clock_.now() + write_backoff_.next());
-}
-
 void Updater::Session::on_alarm(port::Timer& timer) {
   clock_.at_turn_end(owner_);
-  if (&timer != step_timer_.get()) return;
   if (!step_.is_pending()) {
     is_step_due_ = true;
   } else if (progress_.report.state == api::UpdateState::kDownloading) {

@@ -68,7 +68,6 @@ ServiceProxy::ServiceProxy(api::Client& client,
 }
 
 void ServiceProxy::start() {
-  started_ = true;
   subscription_ += client_.subscribe({this, &ServiceProxy::on_change});
   slices_.load(client_.state());
   added_cidrs_ = api::added_service_ranges(client_.state());

@@ -105,7 +105,6 @@ class ServiceProxy final : port::TurnEnd, port::Alarm {
   std::vector<Cidr> added_cidrs_;
   std::vector<Family> families_;
   Wall last_update_;
-  bool started_ = false;
   bool applies_all_ = true;  // at the end of this turn, not only what has changed
   Handle subscription_;
 };

@@ -15,8 +15,7 @@ VipReporter::VipReporter(api::Client& client,
     : client_(client),
       clock_(clock),
       node_name_(std::move(node_name)),
-      annotation_(annotation),
-      timer_(clock.timer(*this)) {
+      annotation_(annotation) {
   subscription_ += client_.subscribe({this, &VipReporter::on_change});
   schedule();
 }
@@ -33,11 +32,6 @@ void VipReporter::on_change(const api::Change& change) {
   if (&change.after->kind() == &api::kNode && change.after->name() == node_name_) schedule();
 }
 
-void VipReporter::on_answer(Result<api::ObjectRef>) {
-  is_writing_ = false;
-  schedule();
-}
-
 std::string VipReporter::value() const {
   std::string text;
   for (const Ip& address : held_)
@@ -51,11 +45,10 @@ bool VipReporter::needs_write() const {
 }
 
 void VipReporter::schedule() {
-  if (!is_writing_ && !timer_->armed() && needs_write())
-    timer_->arm(std::max(not_before_, clock_.now()));
+  if (needs_write()) writer_.schedule();
 }
 
-void VipReporter::on_alarm(port::Timer&) {
+void VipReporter::reconcile() {
   if (!needs_write()) return;
   json::Tree tree;
   const json::Node patch = tree.make_object();
@@ -68,9 +61,8 @@ void VipReporter::on_alarm(port::Timer&) {
   call.verb = api::CallVerb::kMergePatch;
   call.key = {&api::kNode, {}, node_name_};
   call.body = json::write(patch);
-  is_writing_ = true;
-  not_before_ = clock_.now() + kInterval;
-  calls_ += client_.submit(std::move(call), {this, &VipReporter::on_answer});
+  writer_.submit(std::move(call));
+  writer_.pause(kInterval);
 }
 
 }  // namespace coracle::proxy

@@ -8,12 +8,13 @@
 #include <string>
 
 #include "api/client.h"
+#include "api/writer.h"
 #include "base/ip.h"
 #include "port/clock.h"
 
 namespace coracle::proxy {
 
-class VipReporter final : port::Alarm {
+class VipReporter final {
  public:
   // Between two writes, so that an address that keeps moving does not wear the flash.
   static constexpr Duration kInterval = seconds(10);
@@ -29,8 +30,7 @@ class VipReporter final : port::Alarm {
 
  private:
   void on_change(const api::Change& change);
-  void on_answer(Result<api::ObjectRef> answer);
-  void on_alarm(port::Timer& timer) override;
+  void reconcile();
   std::string value() const;
   bool needs_write() const;
   void schedule();
@@ -40,10 +40,7 @@ class VipReporter final : port::Alarm {
   const std::string node_name_;
   const std::string annotation_;
   std::multiset<Ip> held_;  // An address that changes its link may be held on both for a moment.
-  bool is_writing_ = false;
-  Mono not_before_;
-  std::unique_ptr<port::Timer> timer_;
-  Handle calls_;
+  api::Writer writer_{client_, clock_, {{kInterval, kInterval}}, {this, &VipReporter::reconcile}};
   Handle subscription_;
 };
 

@@ -29,8 +29,7 @@ std::string rotation_request(const api::Object& node) {
 NodeKey::NodeKey(const Context& context, std::string node_name, const std::string& data_dir)
     : context_(context),
       node_name_(std::move(node_name)),
-      path_(data_dir + "/wireguard.json"),
-      timer_(context.clock.timer(*this)) {
+      path_(data_dir + "/wireguard.json") {
   subscription_ += context_.client.subscribe({this, &NodeKey::on_change});
   load();
 }
@@ -41,18 +40,24 @@ std::optional<pki::X25519Key> NodeKey::private_key() const {
 }
 
 void NodeKey::publish(const api::WireGuardRecord& record) {
-  if (std::exchange(record_, record) != record) timer_->arm(context_.clock.now());
+  if (std::exchange(record_, record) != record) writer_.schedule_now();
 }
 
 void NodeKey::on_change(const api::Change& change) {
   if (&change.after->kind() == &api::kNode && change.after->name() == node_name_)
-    timer_->arm(context_.clock.now());
+    writer_.schedule_now();
 }
 
 void NodeKey::continue_after(const Result<>& outcome) {
-  if (outcome) backoff_.reset();
+  if (outcome)
+    writer_.schedule_now();
+  else
+    writer_.back_off();
+  set_problem(outcome);
+}
+
+void NodeKey::set_problem(const Result<>& outcome) {
   problem_ = outcome ? "" : outcome.error().message;
-  timer_->arm(context_.clock.now() + (outcome ? Duration{} : backoff_.next()));
   context_.listener.on_key_changed();
 }
 
@@ -109,7 +114,7 @@ void NodeKey::add_key(std::string request) {
   save(std::move(keys));
 }
 
-void NodeKey::on_alarm(port::Timer&) {
+void NodeKey::reconcile() {
   if (job_.is_pending()) return;
   if (!is_loaded_) return load();
   const api::ObjectRef node = context_.client.state().get(api::kNode, {}, node_name_);
@@ -126,8 +131,8 @@ void NodeKey::on_alarm(port::Timer&) {
       keys_.size() == 1 && context_.clock.trusted().seconds() - keys_[0].created > kLife.seconds();
   if (keys_.empty() || is_old || keys_.back().request != request)
     return add_key(std::move(request));
-  timer_->arm(context_.clock.now() + kCheckKeyAgeEvery);
-  if (!record_ || is_writing_) return;
+  writer_.schedule(kCheckKeyAgeEvery);
+  if (!record_) return;
   api::WireGuardRecord wanted = *record_;
   wanted.public_key = keys_.back().public_key;
   if (wanted.instance == 0) wanted.instance = published.instance;
@@ -144,18 +149,16 @@ void NodeKey::write_record(const api::WireGuardRecord& record) {
   call.verb = api::CallVerb::kMergePatch;
   call.key = {&api::kNode, {}, node_name_};
   call.body = json::write(tree.root());
-  is_writing_ = true;
-  calls_ += context_.client.submit(std::move(call), {this, &NodeKey::on_answer});
+
+  writer_.submit(std::move(call), {this, &NodeKey::on_answer});
 }
 
 // A server that is out of reach is reported elsewhere.
 void NodeKey::on_answer(Result<api::ObjectRef> answer) {
-  is_writing_ = false;
-  if (answer) return continue_after({});
+  if (answer) return set_problem({});
   const Code code = answer.error().code;
-  if (code == Code::kUnavailable || code == Code::kTimeout || code == Code::kConflict)
-    return timer_->arm(context_.clock.now() + backoff_.next());
-  continue_after(std::move(answer).error().with("cannot publish the key"));
+  if (code == Code::kUnavailable || code == Code::kTimeout || code == Code::kConflict) return;
+  set_problem(std::move(answer).error().with("cannot publish the key"));
 }
 
 }  // namespace coracle::node

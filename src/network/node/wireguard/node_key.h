@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "api/network/pod_encryption.h"
-#include "base/backoff.h"
+#include "api/writer.h"
 #include "pki/x25519.h"
 #include "port/clock.h"
 #include "port/disk.h"
@@ -18,7 +18,7 @@
 
 namespace coracle::node {
 
-class NodeKey final : port::Alarm {
+class NodeKey final {
  public:
   static constexpr Duration kLife = minutes(90 * 24 * 60);
 
@@ -57,13 +57,14 @@ class NodeKey final : port::Alarm {
 
   void on_change(const api::Change& change);
   void on_answer(Result<api::ObjectRef> answer);
-  void on_alarm(port::Timer& timer) override;
+  void reconcile();
   void load();
   Result<> parse(std::string_view text);
   void add_key(std::string request);
   void save(std::vector<Key> keys);
   void write_record(const api::WireGuardRecord& record);
   void continue_after(const Result<>& outcome);
+  void set_problem(const Result<>& outcome);
 
   Context context_;
   const std::string node_name_;
@@ -72,11 +73,11 @@ class NodeKey final : port::Alarm {
   std::optional<api::WireGuardRecord> record_;
   std::string problem_;
   bool is_loaded_ = false;
-  bool is_writing_ = false;
-  Backoff backoff_{milliseconds(500), seconds(10)};
-  std::unique_ptr<port::Timer> timer_;
   port::JobHandle job_;
-  Handle calls_;
+  api::Writer writer_{context_.client,
+                      context_.clock,
+                      {{milliseconds(500), seconds(10)}},
+                      {this, &NodeKey::reconcile}};
   Handle subscription_;
 };
 

@@ -10,7 +10,7 @@
 
 #include "api/client.h"
 #include "storage/node/csi/csi_plugin.h"
-#include "storage/node/csi/retried_write.h"
+#include "storage/node/csi/csi_writer.h"
 
 namespace coracle::node {
 
@@ -20,8 +20,8 @@ class CsiNodeReporter {
  public:
   // `owner` calls the two report methods.
   CsiNodeReporter(const NodeContext& node, port::TurnEnd& owner)
-      : drivers_write_(node, owner),
-        volumes_write_(node, owner) {}
+      : drivers_write_(make_csi_writer(node, owner)),
+        volumes_write_(make_csi_writer(node, owner)) {}
 
   void report_drivers(const api::Object& own, const std::vector<const CsiPluginInfo*>& drivers);
   void report_volumes(const api::Object& own, const std::vector<std::string>& in_use);
@@ -30,8 +30,8 @@ class CsiNodeReporter {
  private:
   bool write_csi_node(const api::Object& own, const std::vector<const CsiPluginInfo*>& drivers);
 
-  RetriedWrite drivers_write_;
-  RetriedWrite volumes_write_;
+  api::Writer drivers_write_;
+  api::Writer volumes_write_;
   std::string csi_node_;     // as last sent: a node may not watch it
   std::string cleared_for_;  // the last text for which all entries were removed
   bool has_just_sent_csi_node_ = false;

@@ -55,7 +55,7 @@ CsiVolume::CsiVolume(NodeContext& node, port::BlockDevices& devices, port::TurnE
     : node_(node),
       devices_(devices),
       owner_(owner),
-      claim_write_(node, owner),
+      claim_write_(make_csi_writer(node, owner)),
       timer_(node.ports.clock.timer(*this)),
       queue_(node.ports.queues.create("csi-volume", port::Priority::kNormal)) {}
 

@@ -8,10 +8,11 @@
 #include <optional>
 #include <string>
 
+#include "base/backoff.h"
 #include "port/block_devices.h"
 #include "port/jobs.h"
 #include "storage/node/csi/csi_requests.h"
-#include "storage/node/csi/retried_write.h"
+#include "storage/node/csi/csi_writer.h"
 
 namespace coracle::node {
 
@@ -84,7 +85,7 @@ class CsiVolume final : port::Alarm {
   bool needs_fs_group_ = false;
   int64_t expanded_bytes_ = 0;
   Retry expansion_;
-  RetriedWrite claim_write_;
+  api::Writer claim_write_;
   std::optional<VolumeStatistics> statistics_;
   Mono statistics_due_;
   Mono wake_at_;
