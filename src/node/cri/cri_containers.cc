@@ -109,7 +109,7 @@ void CriSandbox::call(CriContainer& container,
 }
 
 void CriSandbox::advance_containers() {
-  if (needs_container_list_ || (needs_status_ && why_lost_.empty())) return;
+  if (needs_container_list_ || (needs_status() && why_lost_.empty())) return;
   std::erase_if(containers_, [this](const auto& entry) {
     const CriContainer& each = entry.second;
     if (!each.wants_removal || !each.runtime_id.empty() || each.call != nullptr) return false;
@@ -124,7 +124,7 @@ void CriSandbox::advance_containers() {
 void CriSandbox::advance(CriContainer& container) {
   const grpc::Writer by_id = grpc::Writer().text(cri::IdMessage::kId, container.runtime_id);
   if (container.needs_status) return inspect(container);
-  if (!is_announced_ || !why_lost_.empty()) return;
+  if (!is_announced() || !why_lost_.empty()) return;
   if (container.wants_removal)
     return call(container, "RemoveContainer", by_id,
                 [&container](grpc::Message) { container.runtime_id.clear(); });
@@ -250,7 +250,7 @@ void CriSandbox::take_status(CriContainer& container, grpc::Message reply) {
 // The exits in a lost sandbox are reported with the loss, or the Pod would restart them in it.
 void CriSandbox::report(CriContainer& container, port::ContainerPhase phase) {
   container.record.phase = phase;
-  if (is_announced_ && why_lost_.empty()) listener_.on_container(status_of(container));
+  if (is_announced() && why_lost_.empty()) listener_.on_container(status_of(container));
 }
 
 ContainerStatus CriSandbox::status_of(const CriContainer& container) const {

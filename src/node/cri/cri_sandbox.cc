@@ -26,7 +26,7 @@ CriSandbox::CriSandbox(CriRuntime& runtime,
       uid_(std::move(uid)),
       directories_(std::move(directories)),
       listener_(listener),
-      needs_creation_(origin == Origin::kCreated),
+      phase_(origin == Origin::kCreated ? Phase::kListingStale : Phase::kFinding),
       needs_container_list_(origin == Origin::kAdopted) {
   schedule();
 }
@@ -41,7 +41,7 @@ void CriSandbox::schedule() {
 
 void CriSandbox::on_relist(const std::set<std::string, std::less<>>& running) {
   // The lists may be older than this sandbox or container, so only its own status decides.
-  if (is_announced_ && !running.contains(id_)) needs_status_ = true;
+  if (phase_ == Phase::kReady && !running.contains(id_)) phase_ = Phase::kRechecking;
   is_paused_ = false;
   for (auto& [id, container] : containers_) {
     container.is_paused = false;
@@ -55,7 +55,7 @@ void CriSandbox::on_relist(const std::set<std::string, std::less<>>& running) {
 }
 
 void CriSandbox::on_turn_end() {
-  if (is_over_ || !runtime_.is_connected()) return;
+  if (phase_ == Phase::kOver || !runtime_.is_connected()) return;
   advance_containers();
   if (call_ == nullptr && !is_paused_) advance();
 }
@@ -81,15 +81,15 @@ bool CriSandbox::succeeded(std::string_view method, const grpc::Status& status) 
 }
 
 void CriSandbox::advance() {
-  if (needs_list_) return list();
+  if (phase_ <= Phase::kFinding) return list();
   if (!stale_ids_.empty())
     return call("RemovePodSandbox", grpc::Writer().text(cri::IdMessage::kId, stale_ids_.back()),
                 [this](grpc::Message) { stale_ids_.pop_back(); });
   if (!id_.empty() && needs_container_list_) return list_containers();
   if (!why_lost_.empty()) return advance_end();
-  if (needs_creation_) return create();
-  if (needs_status_) return inspect();
-  if (!is_announced_) announce();
+  if (phase_ == Phase::kCreating) return create();
+  if (needs_status()) return inspect();
+  if (phase_ == Phase::kAnnouncing) announce();
 }
 
 void CriSandbox::list() {
@@ -98,15 +98,16 @@ void CriSandbox::list() {
       .entry(cri::PodSandboxFilter::kLabelSelector, kPodUidLabel, uid_);
   call("ListPodSandbox", grpc::Writer().message(cri::ListRequest::kFilter, filter),
        [this](grpc::Message reply) {
-         needs_list_ = false;
+         const bool is_finding = phase_ == Phase::kFinding;
+         phase_ = is_finding ? Phase::kInspecting : Phase::kCreating;
          for (const grpc::Message& sandbox : reply.messages(cri::ListResponse::kItems)) {
            stale_ids_.emplace_back(sandbox.text(cri::PodSandbox::kId));
-           if (!needs_creation_ &&
+           if (is_finding &&
                (id_.empty() || sandbox.number(cri::PodSandbox::kState) == cri::kSandboxReady))
              id_ = sandbox.text(cri::PodSandbox::kId);
          }
          std::erase(stale_ids_, id_);
-         if (!needs_creation_ && id_.empty()) lose("the runtime has no sandbox for the Pod");
+         if (is_finding && id_.empty()) lose("the runtime has no sandbox for the Pod");
        });
 }
 
@@ -126,22 +127,21 @@ void CriSandbox::create() {
       [this](const grpc::Status& status, grpc::Message reply) {
         call_.reset();
         schedule();
-        needs_creation_ = false;
+
         id_ = reply.text(cri::IdMessage::kId);
-        needs_list_ = id_.empty();  // a failure may leave a sandbox behind
+        phase_ = id_.empty() ? Phase::kFinding : Phase::kInspecting;
         if (id_.empty()) lose(status.text());
       },
       kCriTimeout * 2);  // as the kubelet: it may pull the sandbox image
 }
 
 void CriSandbox::inspect() {
-  needs_status_ = true;
   call("PodSandboxStatus",
        grpc::Writer()
            .text(cri::InspectRequest::kId, id_)
-           .flag(cri::InspectRequest::kVerbose, !is_announced_),
+           .flag(cri::InspectRequest::kVerbose, !is_announced()),
        [this](grpc::Message reply) {
-         needs_status_ = false;
+         phase_ = is_announced() ? Phase::kReady : Phase::kAnnouncing;
          if (const Result<> usable = take_status(reply); !usable) lose(usable.error().message);
        });
 }
@@ -151,7 +151,7 @@ Result<> CriSandbox::take_status(grpc::Message reply) {
   if (!reply.has(cri::StatusResponse::kStatus) ||
       status.number(cri::PodSandboxStatus::kState) != cri::kSandboxReady)
     return fail(Code::kUnavailable, "the runtime's sandbox has stopped");
-  if (is_announced_) return {};
+  if (is_announced()) return {};
   pid_ = pid_of_status(reply);
   const std::string_view wanted = status.lookup(cri::PodSandboxStatus::kLabels, kPodIpLabel);
   port::Disk& disk = runtime_.ports().disk;
@@ -189,7 +189,7 @@ void CriSandbox::list_containers() {
          needs_container_list_ = false;
          for (const grpc::Message& listed : reply.messages(cri::ListResponse::kItems)) {
            const std::string id(listed.lookup(cri::Container::kLabels, kContainerLabel));
-           if (id.empty() || (is_announced_ && !containers_.contains(id))) continue;
+           if (id.empty() || (is_announced() && !containers_.contains(id))) continue;
            CriContainer& container = containers_[id];
            if (!container.runtime_id.empty() || container.call != nullptr) continue;
            container.record.id = id;
@@ -203,7 +203,7 @@ void CriSandbox::list_containers() {
 // The Pod must hear of all its containers right after on_sandbox_ready().
 void CriSandbox::announce() {
   if (std::ranges::any_of(containers_, [](const auto& c) { return c.second.needs_status; })) return;
-  is_announced_ = true;
+  phase_ = Phase::kReady;
   listener_.on_sandbox_ready();
   for (const auto& [id, container] : containers_)
     listener_.on_container(status_of(container));
@@ -218,12 +218,12 @@ void CriSandbox::lose(std::string why) {
 // The exit codes are read between the stop and the removal.
 void CriSandbox::advance_end() {
   for (const auto& [id, container] : containers_) {
-    if (is_stopped_ && (container.call != nullptr || container.needs_status)) return;
+    if (phase_ == Phase::kStopped && (container.call != nullptr || container.needs_status)) return;
   }
-  if (!id_.empty() && !is_stopped_) {
+  if (!id_.empty() && phase_ != Phase::kStopped) {
     return call("StopPodSandbox", grpc::Writer().text(cri::IdMessage::kId, id_),
                 [this](grpc::Message) {
-                  is_stopped_ = true;
+                  phase_ = Phase::kStopped;
                   for (auto& [id, container] : containers_)
                     container.needs_status = !container.runtime_id.empty() && !container.is_over();
                 });
@@ -231,7 +231,7 @@ void CriSandbox::advance_end() {
   if (!id_.empty())
     return call("RemovePodSandbox", grpc::Writer().text(cri::IdMessage::kId, id_),
                 [this](grpc::Message) { id_.clear(); });
-  is_over_ = true;
+  phase_ = Phase::kOver;
   runtime_.release_mounts(uid_);
   for (const auto& [id, container] : containers_) {
     if (container.is_over() && !container.wants_removal)

@@ -69,6 +69,21 @@ class CriSandbox final : public RuntimeSandbox, port::TurnEnd {
   void on_relist(const std::set<std::string, std::less<>>& running);
 
  private:
+  // Once why_lost_ is set, any phase after the listing goes on to kStopped and kOver.
+  enum class Phase : uint8_t {
+    kListingStale,  // before a creation, to remove the Pod's other sandboxes
+    kFinding,       // the sandbox to adopt, or one that a failed creation has left
+    kCreating,
+    kInspecting,  // for its network namespace
+    kAnnouncing,  // It waits for the status of each container.
+    kReady,
+    kRechecking,  // A relist has not shown it.
+    kStopped,     // The exit codes are read, and then it is removed.
+    kOver,
+  };
+
+  bool is_announced() const { return phase_ >= Phase::kReady; }
+  bool needs_status() const { return phase_ < Phase::kAnnouncing || phase_ == Phase::kRechecking; }
   void schedule();
   void on_turn_end() override;
   template <class Next>
@@ -117,14 +132,9 @@ class CriSandbox final : public RuntimeSandbox, port::TurnEnd {
   CriCall call_;
   std::string why_lost_;  // not empty: it is being removed
   std::string last_error_;
-  bool needs_creation_;
-  bool needs_list_ = true;
-  bool needs_status_ = true;
+  Phase phase_;
   bool needs_container_list_;
-  bool is_announced_ = false;
   bool is_paused_ = false;  // until the next relist
-  bool is_stopped_ = false;
-  bool is_over_ = false;
 };
 
 // The member "pid" of a verbose status; 0 without it.

@@ -180,8 +180,7 @@ void PodActor::shut_down(Mono deadline) {
 }
 
 void PodActor::flush_record() {
-  if (record_.phase != Phase::kRemoved && !context_.health.disk_blocks_callers())
-    context_.writer.flush();
+  if (record_.phase != Phase::kRemoved && may_write()) context_.writer.flush();
 }
 
 // --- The step
@@ -192,11 +191,24 @@ StepQueue::Cost PodActor::step() {
   const auto tree = context_.tree();
   const json::Node pod = tree->root;
   context_.steps.begin_step();
+  take_inputs(pod);
+  advance_sandbox(pod);
+  act(pod);
+  release_unused();
+  save_and_report(pod);
+  return context_.steps.end_step();
+}
+
+// The parts write into the record what has happened since the last step.
+void PodActor::take_inputs(json::Node pod) {
   probes_.begin_step();
   lifecycle_.begin_step(pod);
   sandbox_.begin_step();
+}
+
+// What is expensive waits for a step, so that many sandboxes cannot fill one turn.
+void PodActor::advance_sandbox(json::Node pod) {
   if (!sandbox_.exists()) interfaces_.detach();
-  // What is expensive waits for a step, so that many sandboxes cannot fill one turn.
   if (sandbox_.is_recorded()) create_sandbox(pod);
   if (sandbox_.is_created() && record_.phase == Phase::kSettingUp) connect_sandbox(pod);
   if (interfaces_.is_attaching() && record_.phase == Phase::kSettingUp) await_interfaces();
@@ -204,21 +216,29 @@ StepQueue::Cost PodActor::step() {
   replace_former_address();
   if (record_.phase == Phase::kNew && std::exchange(changes_address_, false))
     record_.shutdown_by.reset();
+}
+
+// Nothing is started or stopped before the set of running Pods is durable. The results of jobs are
+// valid only for this decision.
+void PodActor::act(json::Node pod) {
   containers_.begin_step();
   starter_.begin_step();
-
-  const bool may_write = !context_.health.disk_blocks_callers();
-  if (may_write) runs_.update_entry(pod);
+  if (may_write()) runs_.update_entry(pod);
   blocked_ = runs_.waits_for_sync();
-  const bool may_decide =
-      (may_write || record_.shutdown_by) && !blocked_ && !is_spared() && !sandbox_.is_adopting();
-  if (may_decide) decide_and_act(pod);
-
+  if ((may_write() || record_.shutdown_by) && !blocked_ && !is_spared() && !sandbox_.is_adopting())
+    decide_and_act(pod);
   volumes_.drop_result();
   starter_.drop_result();
+}
+
+void PodActor::release_unused() {
   release_volumes();
   if (volumes_.mounts().is_released() && std::exchange(needs_clean_up_, false)) clean_up();
-  if (may_write) runs_.update_entry(pod);
+}
+
+// The record is saved before the API learns of it.
+void PodActor::save_and_report(json::Node pod) {
+  if (may_write()) runs_.update_entry(pod);
   volumes_.refresh(pod);
   if (node_.options.devices != nullptr) node_.options.devices->on_pod_changed(pod);
   context_.save();
@@ -228,7 +248,6 @@ StepQueue::Cost PodActor::step() {
   containers_.end_step();
   if ((record_.gone || record_.reason == kPreemptedReason) && !blocked_)
     context_.pods.on_pod_over();
-  return context_.steps.end_step();
 }
 
 // A rejected Pod has no logs, so the node needs nothing of it once the API shows that it has

@@ -81,7 +81,13 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   bool is_spared() const { return spared_ && !record_.gone; }
 
   // --- The step
-  StepQueue::Cost step() override;
+  StepQueue::Cost step() override;  // runs the next five in this order
+  void take_inputs(json::Node pod);
+  void advance_sandbox(json::Node pod);
+  void act(json::Node pod);
+  void release_unused();
+  void save_and_report(json::Node pod);
+  bool may_write() const { return !context_.health.disk_blocks_callers(); }
   void discard_if_rejected(json::Node pod);
   void replace_former_address();
   void decide_and_act(json::Node pod);
