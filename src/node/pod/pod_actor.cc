@@ -339,7 +339,8 @@ bool PodActor::perform(const Action& action, json::Node pod) {
       sandbox_.end();
       return false;
     case ActionType::kDelete:
-      if (volumes_.mounts().is_released() && interfaces_.is_released()) reporter_.delete_object();
+      if (!sandbox_.exists() && volumes_.mounts().is_released() && interfaces_.is_released())
+        reporter_.delete_object();
       return false;
   }
   return false;

@@ -314,14 +314,14 @@ class FakeSandboxes final : public port::Sandboxes {
     for (const auto& [directory, record] : reports) {
       if (shims[directory].events != nullptr) shims[directory].events->on_container(record);
     }
-    const auto lost = std::move(lost_);
-    lost_.clear();
+    const auto lost = delays_ends ? std::vector<std::string>() : std::exchange(lost_, {});
     for (const std::string& directory : lost) {
       shims[directory].over = true;
       if (shims[directory].events != nullptr) shims[directory].events->on_lost("ended");
     }
     return !ready.empty() || !reports.empty() || !lost.empty();
   }
+  bool delays_ends = false;  // Shims that are asked to end keep running.
   Shim& only() {
     ASSERT(shims.size() == 1);
     return shims.begin()->second;

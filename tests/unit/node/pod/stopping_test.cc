@@ -41,6 +41,18 @@ TEST_F(StoppingTest, WhoDeletesAgainWithLessTimeCutsTheHookShort) {
   EXPECT_FALSE(status()) << "it is gone";
 }
 
+TEST_F(StoppingTest, APodLeavesTheApiOnlyAfterItsShimHasEnded) {
+  run_web();
+  sandboxes_.delays_ends = true;
+  cluster_.remove(api::kPod, "default", "web", 1);
+  run(seconds(30));
+  ASSERT_TRUE(has_order("end"));
+  EXPECT_TRUE(status());
+  sandboxes_.delays_ends = false;
+  settle();
+  EXPECT_FALSE(status());
+}
+
 TEST_F(StoppingTest, TheHookOfAnUnhealthyContainerHasTheTimeOfItsProbe) {
   run_hooked();
   run(seconds(1));
