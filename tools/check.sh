@@ -31,6 +31,7 @@ tidy() {
 tools/tidy.py "$build" > build/tidy.log 2>&1 &  # takes longest
 tidy_pid=$!
 check layers tools/layers.py
+check try tools/try_leaks.py
 check floors tools/floors.py
 check boards tools/boards.py
 linters=(exempt shellcheck flake8 mypy assertions tidy)

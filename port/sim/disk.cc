@@ -51,7 +51,8 @@ class SimFile : public port::File {
   Result<bool> write_back() override { return false; }  // No time of change is simulated.
   void drop_cache() override {}
   Result<port::Extent> next_data(uint64_t offset) override {
-    return port::Extent{offset, std::max(TRY(size()), offset) - offset};
+    const uint64_t end = TRY(size());
+    return port::Extent{offset, std::max(end, offset) - offset};
   }
   Result<> punch_hole(port::Extent) override { return fail(Code::kIo, "holes are not simulated"); }
   Result<> clone_from(port::File&, uint64_t) override {

@@ -166,10 +166,12 @@ Result<bool> DecompressedSource::refill() {
   if (codec_ == nullptr) TRY(detect());
   auto& [input, output] = *buffers_;
   while (true) {
-    output_ = {output.data(), TRY(codec_->decode(input_, output.data(), output.size()))};
+    const size_t decoded = TRY(codec_->decode(input_, output.data(), output.size()));
+    output_ = {output.data(), decoded};
     if (!output_.empty()) return true;
     if (!input_.empty()) continue;
-    input_ = {input.data(), TRY(from_.read(input.data(), input.size()))};
+    const size_t got = TRY(from_.read(input.data(), input.size()));
+    input_ = {input.data(), got};
     if (!input_.empty()) continue;
     TRY(codec_->check_end());
     return false;

@@ -200,9 +200,9 @@ Result<int> run_retire(const Arguments& arguments) {
   port_linux::Machine machine;
   const std::unique_ptr<ApiSession> session = TRY(ApiSession::open(machine, config));
   VolumeApi api(machine, *session);
-  Retirement retirement{
-      api, config, arguments.positional[1],
-      TRY(cluster::parse_ttl(config.timeout.empty() ? "5m" : config.timeout).with("timeout"))};
+  const std::optional<Duration> timeout =
+      TRY(cluster::parse_ttl(config.timeout.empty() ? "5m" : config.timeout).with("timeout"));
+  Retirement retirement{api, config, arguments.positional[1], timeout};
   const std::string& name = retirement.name;
   if (!TRY(inspect(retirement))) {
     print(name + " has already left the cluster, and its credentials are revoked.\n");

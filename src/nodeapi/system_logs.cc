@@ -53,8 +53,8 @@ Result<LogEntry> open_log_entry(port::Disk& disk,
     return LogEntry{log_listing(*tree, path, TRY(tree->list(path)))};
   if (found.type != port::FileType::kFile)
     return fail(Code::kForbidden, "only regular files and directories are served");
-  return LogEntry{
-      {}, std::make_unique<LogFile>(TRY(tree->open(path, port::OpenMode::kRead, 0)), found.size)};
+  auto file = TRY(tree->open(path, port::OpenMode::kRead, 0));
+  return LogEntry{{}, std::make_unique<LogFile>(std::move(file), found.size)};
 }
 
 }  // namespace

@@ -20,7 +20,9 @@ bool is_json_space(char c) {
 }  // namespace
 
 Result<bool> JsonReader::fill() {
-  if (rest_.empty()) rest_ = {buffer_, TRY(source_.read(buffer_, sizeof buffer_))};
+  if (!rest_.empty()) return true;
+  const size_t got = TRY(source_.read(buffer_, sizeof buffer_));
+  rest_ = {buffer_, got};
   return !rest_.empty();
 }
 

@@ -73,7 +73,8 @@ Result<json::Node> JsonObjectStream::next() {
     if (object_.size() > kTableEntryBytesMax || values_ > kTableEntryValuesMax ||
         remainder_.size() > kTableRemainderBytesMax)
       return invalid_table("an entry is too large");
-    unread_ = {buffer_.data(), TRY(from_.read(buffer_.data(), buffer_.size()))};
+    const size_t got = TRY(from_.read(buffer_.data(), buffer_.size()));
+    unread_ = {buffer_.data(), got};
     if (!unread_.empty()) continue;
     if (depth_ > 0) return invalid_table("it is truncated");
     return json::Node();

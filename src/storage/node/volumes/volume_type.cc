@@ -88,7 +88,8 @@ Result<VolumeSource> volume_source(const api::State& state,
                                    json::Node volume,
                                    json::Tree& tree) {
   if (!is_claim(volume)) return VolumeSource{volume, {}};
-  return VolumeSource{volume, TRY(claimed_volume(state, pod, volume, tree))};
+  const json::Node claimed = TRY(claimed_volume(state, pod, volume, tree));
+  return VolumeSource{volume, claimed};
 }
 
 Result<VolumeLocation> locate_volume(const VolumeContext& context, json::Node volume) {
