@@ -42,8 +42,6 @@ endif()
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   add_compile_options($<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<STREQUAL:$<TARGET_PROPERTY:NAME>,coracle-shim>>>:-mstringop-strategy=libcall>)
 endif()
-# At -Os g++ calls a constructor for most literals that become a string_view. Inline it is a constant.
-add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:--param=max-inline-insns-size=1>)
 # No allocator here asks how large a block was that comes back; every std::string would tell.
 add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-fno-sized-deallocation>)
 # Nothing throws: unwind tables would only be a seventh of the binary (debuggers have .debug_frame).
@@ -206,7 +204,7 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/src/daemon/main.cc)
     unset(CMAKE_REQUIRED_FLAGS)
     unset(CMAKE_REQUIRED_LINK_OPTIONS)
     if(HAS_STATIC_CXX_RUNTIME)
-      target_link_options(coracle PRIVATE -static-libstdc++ -static-libgcc -Wl,--wrap=__cxa_demangle)  # see main.cc
+      target_link_options(coracle PRIVATE -static-libstdc++ -static-libgcc)
     endif()
   endif()
   target_precompile_headers(daemon_objects REUSE_FROM base)

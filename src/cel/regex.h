@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 
@@ -58,12 +59,10 @@ class Regex {
   static bool holds(Op op, std::string_view text, size_t at);  // an assertion
   bool takes(uint32_t place, uint32_t character) const;
 
-  size_t size() const { return code_.size() / sizeof(Step); }
-  const Step& operator[](size_t at) const {
-    return reinterpret_cast<const Step*>(code_.data())[at];
-  }
+  size_t size() const { return code_.size(); }
+  const Step& operator[](size_t at) const { return code_[at]; }
 
-  std::string code_;  // steps; a string moves and copies them without code of its own
+  std::vector<Step> code_;
 };
 
 }  // namespace coracle::cel

@@ -70,7 +70,7 @@ uint32_t RegexParser::take() {
 void RegexParser::insert(size_t at, Op op, int32_t x, int32_t y) {
   if (end() >= kPatternCodeMax) return complain("expression too large");
   const Regex::Step step{op, x, y};
-  regex_.code_.insert(at * sizeof step, reinterpret_cast<const char*>(&step), sizeof step);
+  regex_.code_.insert(regex_.code_.begin() + static_cast<ptrdiff_t>(at), step);
 }
 
 void RegexParser::alternatives() {
@@ -143,21 +143,22 @@ bool RegexParser::quantifier(Repeat& times) {
 }
 
 void RegexParser::repeat(size_t from, Repeat times, bool lazy) {
-  const std::string body = regex_.code_.substr(from * sizeof(Regex::Step));
+  const std::vector<Regex::Step> body(regex_.code_.begin() + static_cast<ptrdiff_t>(from),
+                                      regex_.code_.end());
   const auto size = static_cast<int32_t>(end() - from);
   if ((end() - from) * static_cast<size_t>(std::max(times.least, times.most) + 1) > kPatternCodeMax)
     return complain("expression too large");
   const auto split = [&](int32_t into, int32_t past) {
     add(Op::kSplit, lazy ? past : into, lazy ? into : past);
   };
-  regex_.code_.resize(from * sizeof(Regex::Step));
+  regex_.code_.resize(from);
   for (int i = 0; i < times.least; ++i)
-    regex_.code_ += body;
+    regex_.code_.insert(regex_.code_.end(), body.begin(), body.end());
   // x* is (x+)?: a plain loop would prefer the wrong branch if x matches the empty text.
   const bool any = times.most < 0 && times.least == 0;
   for (int left = any ? 1 : times.most - times.least; left > 0; --left) {
     split(1, left * (size + 1) + (any ? 1 : 0));
-    regex_.code_ += body;
+    regex_.code_.insert(regex_.code_.end(), body.begin(), body.end());
   }
   if (times.most < 0) split(-size, 1);
 }

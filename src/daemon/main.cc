@@ -39,13 +39,6 @@ void occupy_closed_standard_streams() {
 
 }  // namespace
 
-// A static libstdc++ brings 45 KiB of demangler for one message, that of std::terminate(). Without
-// it, that message has the mangled name of the exception.
-extern "C" char* __wrap___cxa_demangle(const char*, char*, size_t*, int* status) {  // NOLINT
-  *status = -1;
-  return nullptr;
-}
-
 int main(int count, char** values) {
   occupy_closed_standard_streams();
   raise_open_files_limit();

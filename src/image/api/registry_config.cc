@@ -125,7 +125,8 @@ Result<RegistryConfig::Mirror> RegistryConfig::read_mirror(json::Node node,
   }
   TRY(check_mapping(node["rewrite"]).with("rewrite"));
   for (const json::Node rewrite : node["rewrite"]) {
-    TRY(cel::Regex::compile(rewrite.key()).with(join({"rewrite \"", rewrite.key(), "\""})));
+    if (Result<cel::Regex> pattern = cel::Regex::compile(rewrite.key()); !pattern)
+      return std::move(pattern).error().with(join({"rewrite \"", rewrite.key(), "\""}));
     mirror.rewrites.emplace_back(rewrite.key(), TRY(text_of(rewrite).with("rewrite")));
   }
   return mirror;
