@@ -36,7 +36,7 @@ RuntimeCheck::RuntimeCheck(port_linux::Machine& machine, const Config& config, n
     : machine_(machine),
       config_(config),
       agent_(agent) {
-  agent_.use_tick_listener(this);
+  subscription_ = agent_.subscribe_to_ticks({this, &RuntimeCheck::on_lease_tick});
   start();
 }
 

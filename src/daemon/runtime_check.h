@@ -16,17 +16,17 @@
 
 namespace coracle::daemon {
 
-class RuntimeCheck final : node::TickListener, port::ProcessEvents {
+class RuntimeCheck final : port::ProcessEvents {
  public:
   RuntimeCheck(port_linux::Machine& machine, const Config& config, node::Agent& agent);
-  ~RuntimeCheck() { agent_.use_tick_listener(nullptr); }
+
   RuntimeCheck(const RuntimeCheck&) = delete;
   RuntimeCheck& operator=(const RuntimeCheck&) = delete;
 
   Result<> outcome() const;
 
  private:
-  void on_lease_tick() override;
+  void on_lease_tick();
   void on_output(std::string_view bytes) override;
   void on_exit(int code, int signal) override;
   void start();
@@ -41,6 +41,7 @@ class RuntimeCheck final : node::TickListener, port::ProcessEvents {
   bool is_running_ = false;
   Mono started_;
   Backoff pause_{seconds(5), minutes(5)};
+  Handle subscription_;
 };
 
 }  // namespace coracle::daemon

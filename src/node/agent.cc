@@ -52,9 +52,9 @@ Result<> Agent::start() {
   health_.check_at_start();
   watch_clock();
   subscription_ += node_.client.subscribe({this, &Agent::on_change});
-  TickListener& ticks = *this;
+  subscription_ += registration_.subscribe_to_ticks({this, &Agent::on_lease_tick});
   registration_.start({node_.machine, runtime_, images_.store(), evictor_.pressure(), node_events_,
-                       ticks, node_.node_ip, health_.problem()});
+                       node_.node_ip, health_.problem()});
   TRY(adopt_pods(pod_dependencies_));
   if (options_.attachments != nullptr) options_.attachments->start(attachment_events_);
   intake_.take_all();
@@ -131,7 +131,7 @@ void Agent::on_lease_tick() {
   choose_heartbeat();
   find_ip6();
   watch_clock();
-  if (tick_listener_ != nullptr && shutdown_ == nullptr) tick_listener_->on_lease_tick();
+  if (shutdown_ == nullptr) ticks_.notify();
 }
 
 void Agent::choose_heartbeat() {

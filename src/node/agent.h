@@ -33,10 +33,7 @@ namespace coracle::node {
 
 ImageOptions image_options(port::Disk& disk, const AgentOptions& options);
 
-class Agent final : public api::PodLogs,
-                    public api::PodStreams,
-                    public api::UsageSource,
-                    TickListener {
+class Agent final : public api::PodLogs, public api::PodStreams, public api::UsageSource {
  public:
   Agent(api::Client& client, const AgentPorts& ports, AgentOptions options);
   ~Agent();
@@ -57,7 +54,8 @@ class Agent final : public api::PodLogs,
   // Asks the cluster not to take the daemon's absence for a failure. False: that is not needed.
   bool announce_daemon_stop() { return !shutdown_ && registration_.announce_daemon_stop(); }
 
-  void use_tick_listener(TickListener* listener) { tick_listener_ = listener; }
+  // At each tick of the Lease, except during a shutdown.
+  Handle subscribe_to_ticks(Callback<> on_tick) { return ticks_.add(std::move(on_tick)); }
   void set_runtime_problem(std::string problem);  // The Node is NotReady while there is one.
   void renew_tokens();              // every Pod requests its ServiceAccount tokens again now
   bool is_renewing_tokens() const;  // a running Pod still has a token from before that call
@@ -93,7 +91,7 @@ class Agent final : public api::PodLogs,
 
  private:
   void on_change(const api::Change& change);
-  void on_lease_tick() override;
+  void on_lease_tick();
   void choose_heartbeat();
   void find_ip6();
   void watch_clock();
@@ -143,7 +141,7 @@ class Agent final : public api::PodLogs,
   UsageReader usage_{node_, pods_};
   PodNetworkView network_view_{pods_.all(), registration_};
   std::unique_ptr<Shutdown> shutdown_;
-  TickListener* tick_listener_ = nullptr;
+  Subscribers<> ticks_;
   Duration clock_lead_;  // of the time of day before that of timers
   Handle subscription_;
 };

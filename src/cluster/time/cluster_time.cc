@@ -84,9 +84,10 @@ void ClusterTime::start_as_server(store::Store& store, ClockReportSender& sender
   update();
 }
 
-void ClusterTime::listen(TimeStepListener& listener) {
-  listener_ = &listener;
+Handle ClusterTime::subscribe_to_steps(Callback<Duration> on_step) {
+  on_step_ = std::move(on_step);
   timer_->arm(clock_.now());
+  return on_step_.handle();
 }
 
 void ClusterTime::on_connected() {
@@ -147,10 +148,9 @@ void ClusterTime::note_expiry(Wall at) {
 
 void ClusterTime::on_alarm(port::Timer&) {
   update();
-  if (listener_ == nullptr) return;
+  if (!on_step_.is_pending()) return;
   const Duration before = std::exchange(announced_lead_, decision_.lead);
-  if (differ(decision_.lead, before, kClockTolerance))
-    listener_->on_time_step(decision_.lead - before);
+  if (differ(decision_.lead, before, kClockTolerance)) on_step_(decision_.lead - before);
 }
 
 void ClusterTime::read_members() {

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/callback.h"
 #include "cluster/time/clock_vote.h"
 #include "cluster/time/saved_time.h"
 #include "port/clock.h"
@@ -27,14 +28,6 @@ class ClockReportSender {
   ~ClockReportSender() = default;
 };
 
-class TimeStepListener {
- public:
-  virtual void on_time_step(Duration step) = 0;  // the cluster time jumped; negative: back
-
- protected:
-  ~TimeStepListener() = default;
-};
-
 class ClusterTime final : port::TimeSource, port::Alarm {
  public:
   // Reads the saved time. Nothing is saved until one of the next two functions is called.
@@ -48,8 +41,9 @@ class ClusterTime final : port::TimeSource, port::Alarm {
 
   void start_as_agent();  // by its own clock alone
   void start_as_server(store::Store& store, ClockReportSender& sender);
-  // Also hears of a step between the construction and this call.
-  void listen(TimeStepListener& listener);
+  // The one subscriber learns by how much the cluster time has jumped; a negative step goes back.
+  // That includes a step between the construction and this call.
+  Handle subscribe_to_steps(Callback<Duration> on_step);
 
   void on_connected();  // A server has connected, and needs a report.
   void on_report(raft::NodeId member, std::string_view bytes);
@@ -102,7 +96,7 @@ class ClusterTime final : port::TimeSource, port::Alarm {
   std::unique_ptr<port::Timer> timer_;
   store::Store* store_ = nullptr;
   ClockReportSender* sender_ = nullptr;
-  TimeStepListener* listener_ = nullptr;
+  Callback<Duration> on_step_;
 
   std::map<raft::NodeId, Received> received_;
   size_t servers_ = 0;  // that have a vote; 0: not known yet

@@ -29,7 +29,7 @@ Result<> ApiConnection::connect(Node& node) {
   node_ = &node;
   TRY(start());
   TRY(node.kubelet().listen(state_.layout.bind_address.text()));
-  state_.time->listen(*this);
+  time_steps_ = state_.time->subscribe_to_steps({this, &ApiConnection::on_time_step});
   return {};
 }
 

@@ -25,9 +25,7 @@ struct AgentState {
   std::unique_ptr<cluster::ClusterTime> time = {};
 };
 
-class ApiConnection : public proxy::ClusterHealth,
-                      public cluster::TimeStepListener,
-                      protected client::RemoteListener {
+class ApiConnection : public proxy::ClusterHealth, protected client::RemoteListener {
  public:
   // The node that is connected.
   class Node {
@@ -75,6 +73,9 @@ class ApiConnection : public proxy::ClusterHealth,
   std::unique_ptr<client::PolicyPeers> policy_peers_;
   Node* node_ = nullptr;
   bool is_connected_ = false;
+  virtual void on_time_step(Duration step) = 0;
+
+  Handle time_steps_;
 };
 
 }  // namespace coracle::daemon

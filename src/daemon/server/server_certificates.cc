@@ -69,7 +69,7 @@ Result<> ServerCertificates::start() {
   TRY(cluster::write_admin_kubeconfig(state_.platform.disk(), config, kubeconfig_text())
           .with("write-kubeconfig"));
   arm_renewal();
-  state_.time->listen(*this);
+  time_steps_ = state_.time->subscribe_to_steps({this, &ServerCertificates::on_time_step});
   return {};
 }
 

@@ -12,10 +12,7 @@
 
 namespace coracle::daemon {
 
-class ServerCertificates final : cluster::IdentityUser,
-                                 cluster::CredentialUser,
-                                 cluster::TimeStepListener,
-                                 port::Alarm {
+class ServerCertificates final : cluster::IdentityUser, cluster::CredentialUser, port::Alarm {
  public:
   // `node` is null with disable-agent.
   ServerCertificates(ServerState& state,
@@ -32,7 +29,7 @@ class ServerCertificates final : cluster::IdentityUser,
   Result<> use_identity(cluster::Identity identity, const pki::KeyAndCertificate& member) override;
   void renew_pod_tokens() override;
   bool is_renewing_pod_tokens() const override;
-  void on_time_step(Duration step) override;
+  void on_time_step(Duration step);
   void on_alarm(port::Timer&) override { renew(); }
   void renew();
   void arm_renewal();
@@ -47,6 +44,7 @@ class ServerCertificates final : cluster::IdentityUser,
   cluster::IdentityUpdater updater_;
   std::unique_ptr<cluster::ServerRecords> records_;
   cluster::JoinTokenCorrection join_tokens_;
+  Handle time_steps_;
 };
 
 }  // namespace coracle::daemon

@@ -93,7 +93,7 @@ void Registration::on_turn_end() {
   const bool beat = !lease_call_.is_pending() && clock_.now() >= lease_due_;
   if ((beat && !has_fast_heartbeat_) || clock_.now() >= tick_due_) {
     tick_due_ = clock_.now() + kLeaseEvery;
-    sources_->listener.on_lease_tick();
+    ticks_.notify();
   }
   sync_node();
   if (beat) renew_lease();

@@ -13,6 +13,7 @@
 
 #include "api/client.h"
 #include "api/writer.h"
+#include "base/subscribers.h"
 #include "image/node/store/images.h"
 #include "json/tree.h"
 #include "node/api/node_problem.h"
@@ -25,15 +26,6 @@
 #include "port/links.h"
 
 namespace coracle::node {
-
-// What the tick of the Lease is used for beside it.
-class TickListener {
- public:
-  virtual void on_lease_tick() = 0;
-
- protected:
-  ~TickListener() = default;
-};
 
 class Registration final : port::Alarm, port::TurnEnd {
  public:
@@ -51,11 +43,13 @@ class Registration final : port::Alarm, port::TurnEnd {
     const Images& images;
     const Pressure& pressure;
     NodeEvents& events;
-    TickListener& listener;
+
     const std::string& node_ip;  // may change
     const NodeProblem& problem;  // likewise
   };
   void start(const Sources& sources);
+  // Other periodic work of the node uses the tick of the Lease, which saves wake-ups.
+  Handle subscribe_to_ticks(Callback<> on_tick) { return ticks_.add(std::move(on_tick)); }
   void use_fast_heartbeat(bool is_fast);  // for Pods that fail over quickly
   bool announce_daemon_stop();            // false: no such Pod runs
   void schedule();  // look again at the end of the turn: images changed, the Node was touched
@@ -92,6 +86,7 @@ class Registration final : port::Alarm, port::TurnEnd {
   int64_t renewed_in_ = -1;
   std::string sent_status_;  // guards against a server that stores something else than was sent
   uint64_t sent_version_ = 0;
+  Subscribers<> ticks_;
   Handle lease_call_;
   api::Writer node_writer_{
       client_, clock_, {{milliseconds(100), seconds(7)}}, {this, &Registration::schedule}};

@@ -37,7 +37,7 @@ Result<> Agent::start() {
   renewal_ = std::make_unique<cluster::CertificateRenewal>(clock(), network(), random(), listener);
   TRY(use_certificate());
   client_->start(*this);
-  time_->listen(*this);
+  time_steps_ = time_->subscribe_to_steps({this, &Agent::on_time_step});
   timer_->arm(clock().now() + kPatience);
   on_connection(false);
   return {};

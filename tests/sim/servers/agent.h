@@ -14,11 +14,7 @@
 
 namespace coracle::sim {
 
-class Agent final : public Device,
-                    client::RemoteListener,
-                    cluster::RenewalListener,
-                    cluster::TimeStepListener,
-                    port::Alarm {
+class Agent final : public Device, client::RemoteListener, cluster::RenewalListener, port::Alarm {
  public:
   Agent(port_sim::World& world, Ledger& ledger, Findings& findings, const std::string& name);
   ~Agent() override { kill(); }
@@ -31,7 +27,7 @@ class Agent final : public Device,
  private:
   Result<> use_certificate();
   Result<> on_renewed(std::string_view answer) override;
-  void on_time_step(Duration) override { renewal_->check_now(); }
+  void on_time_step(Duration) { renewal_->check_now(); }
   void on_complete() override { timer_->arm(clock().now()); }
   void on_connection(bool up) override;
   void on_servers(const std::vector<port::Endpoint>& servers) override {
@@ -48,6 +44,7 @@ class Agent final : public Device,
   std::unique_ptr<client::RemoteClient> client_;
   std::unique_ptr<cluster::CertificateRenewal> renewal_;
   bool is_connected_ = false;
+  Handle time_steps_;
 };
 
 }  // namespace coracle::sim

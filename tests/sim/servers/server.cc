@@ -85,7 +85,7 @@ Result<> Server::start() {
   if (started) started = start_api();
   if (started) started = serve_https();
   if (started) started = start_node();
-  if (started) time_->listen(*this);
+  if (started) time_steps_ = time_->subscribe_to_steps({this, &Server::on_time_step});
   if (!started) kill();
   return started;
 }

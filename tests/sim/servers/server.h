@@ -18,7 +18,7 @@
 
 namespace coracle::sim {
 
-class Server final : public Device, port::TurnEnd, cluster::TimeStepListener {
+class Server final : public Device, port::TurnEnd {
  public:
   Server(port_sim::World& world,
          PeerNet& net,
@@ -47,7 +47,7 @@ class Server final : public Device, port::TurnEnd, cluster::TimeStepListener {
   Result<> start_node();
   void on_change(const api::Change& change);
   void on_turn_end() override;
-  void on_time_step(Duration step) override;
+  void on_time_step(Duration step);
 
   PeerNet& net_;
   ClockReports& clock_reports_;
@@ -58,6 +58,7 @@ class Server final : public Device, port::TurnEnd, cluster::TimeStepListener {
   std::shared_ptr<const http::TlsServerContext> tls_;
   std::unique_ptr<Daemon> daemon_;
   Handle subscription_;
+  Handle time_steps_;
 };
 
 }  // namespace coracle::sim
