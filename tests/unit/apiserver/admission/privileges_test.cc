@@ -63,10 +63,10 @@ TEST_F(PrivilegesTest, ANodeMaySetMoreWhenItRegistersThanLater) {
   }
   request->http.path.clear();  // a server's own agent
   expect(admit_node_write);
-  user.groups.emplace_back("coracle:identity:old-agent");
+  user.groups.emplace_back("coracle:identity:agent");
   updating(api::kNode, "metadata: {labels: {kubernetes.io/b: c}}",
            "metadata: {labels: {kubernetes.io/a: c, kubernetes.io/b: null}}");
-  expect(admit_node_write, "modify labels: kubernetes.io/b");
+  expect(admit_node_write, "modify labels: kubernetes.io/a, kubernetes.io/b");
 }
 
 TEST_F(PrivilegesTest, ANodeCreatesOnlyMirrorPodsThatItOwns) {

@@ -2,6 +2,7 @@
 // The AdmissionReview that a webhook receives, and the one that it returns.
 #include "apiserver/admission/admission_review.h"
 #include "apiserver/admission/connect_options.h"
+#include "base/error_reason.h"
 #include "tests/unit/apiserver/admission/admission_fixture.h"
 
 namespace coracle::apiserver {
@@ -162,7 +163,9 @@ TEST_F(ReviewFormatTest, ADenialIsPassedOnAsAStatusIfItIsWellFormed) {
   EXPECT_FALSE(request->denial);
   const std::string status =
       "kind: Status, code: 422, reason: Invalid, details: {causes: [{field: spec}]}";
-  EXPECT_TRUE(denial(*request, "w", store::parse_members(tree, status)).causes.empty());
+  const Error error = denial(*request, "w", store::parse_members(tree, status));
+  EXPECT_TRUE(has_reason(error, kWebhookDenial));
+  EXPECT_EQ(error.causes.size(), 1U) << "the causes of the webhook stay in its Status";
   ASSERT_TRUE(request->denial);
   EXPECT_TRUE(has_exactly(*tree.parse(request->denial->status), status + R"(, apiVersion: v1,
       metadata: {}, status: Failure, message: 'admission webhook "w" denied the request: Invalid')"));

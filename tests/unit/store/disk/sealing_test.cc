@@ -174,9 +174,7 @@ TEST_F(SealingTest, AMemberThatMissedAKeyGetsItWithTheSnapshot) {
 }
 
 TEST_F(SealingTest, ALostKeyFileIsNamed) {
-  grow(3);
-  ASSERT_NE(put(1, "a"), 0u);
-  world.run_for(minutes(2));
+  renew_key_without_last_member();  // Afterwards the log no longer has the keys.
   sim::StoreGroup::Peer& first = group.peer(1);
   group.kill(first);
   ASSERT_TRUE(first.machine->disk().remove(kKeyFile));
