@@ -19,8 +19,8 @@ released start_server 8
 eventually 30 is_ready 6
 eventually 30 logs 6 "a server"
 eventually 30 logs 8 "a server"
-eventually 60 grep -qF "$way" "$WORK/h9/log"
 eventually_equal 90 Unknown readiness h9
+eventually 60 grep -qF "$way" "$WORK/h9/log"
 serves_page 9
 for role in agent server; do
   refuses "the joining device $way" host 10 timeout 20 "$RELEASED" $role --join "$(address 6)" --token "$(token_on 6 create --role $role)" \
