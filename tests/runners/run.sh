@@ -180,4 +180,5 @@ SAYS=flaky expect "29 1 0" "a flaky replay" python3 "$scratch/replays/run.py"
 . "$TOP/tests/runners/test_all.sh"
 . "$TOP/tests/runners/slice.sh"
 . "$TOP/tests/runners/layers.sh"
+. "$TOP/tests/runners/try_leaks.sh"
 close_report runners
