@@ -73,23 +73,6 @@ PidFile::~PidFile() {
   ::close(fd_);
 }
 
-Result<> daemonize(const std::string& log_path) {
-  const std::string output = log_path.empty() ? "/dev/null" : log_path;
-  Fd log(::open(output.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640));
-  Fd null(::open("/dev/null", O_RDONLY | O_CLOEXEC));
-  if (!log.valid() || !null.valid()) return os_error(errno, output);
-  for (int i = 0; i < 2; i++) {  // the second fork gives up the right to a controlling terminal
-    const pid_t child = ::fork();
-    if (child < 0) return os_error(errno, "fork");
-    if (child > 0) ::_exit(0);
-    if (i == 0) ::setsid();
-  }
-  ::dup2(null.get(), 0);
-  ::dup2(log.get(), 1);
-  ::dup2(log.get(), 2);
-  return {};
-}
-
 void notify_supervisor(std::string_view state) {
   const char* path = ::getenv("NOTIFY_SOCKET");
   sockaddr_un address{};

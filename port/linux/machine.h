@@ -125,10 +125,6 @@ class PidFile {
   std::string path_;
 };
 
-// Goes into the background: new session, stdio from /dev/null, output appended to `log_path`
-// (empty: /dev/null). Call it before a Machine exists; threads do not survive it.
-Result<> daemonize(const std::string& log_path);
-
 // Tells a supervisor that listens on $NOTIFY_SOCKET, as systemd's sd_notify(3): "READY=1",
 // "STOPPING=1".
 void notify_supervisor(std::string_view state);

@@ -164,9 +164,7 @@ Calls::Calls(port::Clock& clock, Witness& witness)
       witness_(witness),
       timer_(clock.timer(*this)) {}
 
-Calls::~Calls() {
-  link_down();
-}
+Calls::~Calls() = default;
 
 Handle Calls::submit(api::Call call, api::AnswerCallback done) {
   Handle handle = done.handle();

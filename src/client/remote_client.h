@@ -135,7 +135,6 @@ class RemoteClient final : public api::Client,
 
   void follow(Selection selection);
   Followed& followed_of(const Reflector& reflector);
-  const Followed* follower_of(const api::Key& key) const;
   bool defers(const Reflector& from, const api::Object& pod);
   void fetch_deferred_pods();
   void take_pod(api::ObjectRef pod);

@@ -3,7 +3,6 @@
 // reach Pods. Each says so in its record in the store (server_records.h).
 #pragma once
 
-#include <memory>
 #include <string>
 #include <string_view>
 

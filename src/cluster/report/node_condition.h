@@ -3,7 +3,6 @@
 // meaning. A Node that never had the problem has no such condition.
 #pragma once
 
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>

@@ -3,7 +3,6 @@
 // certificate, then the tokens of its Pods, and then reports on its Node that it is done.
 #pragma once
 
-#include <memory>
 #include <string>
 
 #include "api/client.h"

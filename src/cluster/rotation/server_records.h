@@ -6,7 +6,6 @@
 // - a new administrator's certificate, when the one that it has was revoked.
 #pragma once
 
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>

@@ -57,7 +57,6 @@ class ClusterTime final : port::TimeSource, port::Alarm {
   Duration estimate_error() const;
   std::optional<Wall> floor() const { return known().floor; }
   // Advances only while a daemon runs, whatever the clocks say.
-  Wall run_clock() const { return known().minimum; }
 
  private:
   struct Received {

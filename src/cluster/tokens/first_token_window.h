@@ -4,8 +4,6 @@
 // the clock of a new device jumps by years, and a cluster may lie in a box before it is installed.
 #pragma once
 
-#include <memory>
-
 #include "api/client.h"
 #include "api/writer.h"
 #include "cluster/tokens/bootstrap_token.h"

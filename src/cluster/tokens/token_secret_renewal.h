@@ -3,7 +3,6 @@
 // key was rotated. It scans in slices, since a cluster may hold many large Secrets.
 #pragma once
 
-#include <memory>
 #include <string>
 
 #include "api/client.h"

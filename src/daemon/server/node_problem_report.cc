@@ -48,7 +48,7 @@ bool NodeProblemReport::is_stored() const {
 void NodeProblemReport::on_alarm(port::Timer&) {
   timer_->arm(machine_.clock().now() + kReportProblemEvery);
   const api::ObjectRef node = client_.state().get(api::kNode, {}, node_name_);
-  if (!node || pending_ > 0) return;
+  if (!node || calls_.is_pending()) return;
   json::Tree tree;
   const json::Node lease = tree.make_object();
   lease.object("spec").set("holderIdentity", node_name_);
@@ -76,8 +76,8 @@ void NodeProblemReport::patch_condition(const api::Object& node) {
 
 void NodeProblemReport::submit(api::Call call) {
   call.verb = api::CallVerb::kMergePatch;
-  ++pending_;
-  calls_ += client_.submit(std::move(call), {this, &NodeProblemReport::on_answer});
+
+  calls_ += client_.submit(std::move(call), api::ignore_answer);
 }
 
 }  // namespace coracle::daemon

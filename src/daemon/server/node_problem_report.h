@@ -29,7 +29,6 @@ class NodeProblemReport final : client::RemoteListener, port::Alarm {
   void on_complete() override { timer_->arm(machine_.clock().now()); }
   void on_connection(bool) override {}
   void on_servers(const std::vector<port::Endpoint>&) override {}
-  void on_answer(Result<api::ObjectRef>) { --pending_; }
   void on_alarm(port::Timer& timer) override;
   void patch_condition(const api::Object& node);
   void submit(api::Call call);
@@ -39,7 +38,6 @@ class NodeProblemReport final : client::RemoteListener, port::Alarm {
   node::NodeProblem problem_;
   client::RemoteClient client_;
   std::unique_ptr<port::Timer> timer_;
-  size_t pending_ = 0;
   Handle calls_;
 };
 

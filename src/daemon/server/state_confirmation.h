@@ -25,9 +25,7 @@ class StateConfirmation final : port::Alarm {
   // True: it is so already. Else `agent` hears of it.
   bool ask() {
     confirmation_ = store_.confirm({this, &StateConfirmation::on_confirmed});
-    confirmed_ = !confirmation_.is_pending();
-    asking_ = !confirmed_;
-    return confirmed_;
+    return confirmed_ = !confirmation_.is_pending();
   }
   void tell(node::Agent& agent) {
     agent_ = &agent;
@@ -36,14 +34,13 @@ class StateConfirmation final : port::Alarm {
 
  private:
   void on_confirmed(Result<> outcome) {
-    asking_ = false;
     if (!outcome) return;
     confirmed_ = true;
     timer_->disarm();
     if (agent_ != nullptr) agent_->confirm();
   }
   void on_alarm(port::Timer&) override {
-    if (!asking_ && ask()) return agent_->confirm();
+    if (!confirmation_.is_pending() && ask()) return agent_->confirm();
     const store::Standing standing = store_.membership().standing();
     if (standing.leader != raft::kNobody && standing.leader != standing.self)
       agent_->extend_wait_for_quorum();
@@ -54,7 +51,7 @@ class StateConfirmation final : port::Alarm {
   port::Clock& clock_;
   std::unique_ptr<port::Timer> timer_;
   node::Agent* agent_ = nullptr;
-  bool asking_ = false;
+
   bool confirmed_ = false;
   Handle confirmation_;
 };

@@ -51,12 +51,6 @@ void Transfers::begin(http::Response& response, std::unique_ptr<node::ByteSource
   on_drained(response);
 }
 
-void Transfers::abort_all() {
-  for (const auto& [response, transfer] : transfers_)
-    response->abort();
-  transfers_.clear();
-}
-
 void Transfers::on_drained(http::Response& response) {
   const auto found = transfers_.find(&response);
   if (found == transfers_.end() || found->second.source == nullptr ||

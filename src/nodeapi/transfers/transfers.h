@@ -19,7 +19,6 @@ class Transfers {
   void begin(http::Response& response, std::unique_ptr<node::ByteSource> source);
   void on_drained(http::Response& response);
   void on_gone(http::Response& response) { transfers_.erase(&response); }
-  void abort_all();
   const std::string& last_error() const { return last_error_; }
   size_t size() const { return transfers_.size(); }
 

@@ -161,7 +161,7 @@ Result<std::vector<raft::Entry>> RaftLog::entries(raft::Index low,
 }
 
 Result<raft::Snapshot> RaftLog::snapshot() const {
-  if (offer_.empty() || !offers_) return fail(Code::kUnavailable, "no snapshot is available");
+  if (offer_.empty()) return fail(Code::kUnavailable, "no snapshot is available");
   return offer_;
 }
 

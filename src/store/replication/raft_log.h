@@ -30,7 +30,6 @@ class RaftLog final : public raft::Storage, private LogReader {
   // What a snapshot taken now would be.
   void configured(const Roster& roster);
   void applied(raft::EntryId last);
-  void offer_snapshots(bool offer) { offers_ = offer; }
   size_t cached_bytes() const { return cached_bytes_; }
   bool damaged() const { return damaged_; }
 
@@ -57,7 +56,6 @@ class RaftLog final : public raft::Storage, private LogReader {
 
   Log& log_;
   raft::Snapshot offer_;
-  bool offers_ = true;
   raft::Index log_last_ = 0;
   std::deque<Run> runs_;  // the first is that of the entry before the first one
   std::deque<raft::Entry> cache_;

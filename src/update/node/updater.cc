@@ -5,7 +5,6 @@
 #include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "base/log_problems.h"
 #include "update/node/bundle_origin.h"
 #include "update/node/device_commands.h"
 #include "update/node/slot_records.h"

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "network/node/vip/vip_reporter.h"
 
-#include <algorithm>
-
 #include "api/skim.h"
 #include "base/bytes.h"
 

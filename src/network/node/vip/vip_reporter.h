@@ -3,7 +3,6 @@
 // waits for it.
 #pragma once
 
-#include <memory>
 #include <set>
 #include <string>
 

@@ -4,7 +4,6 @@
 // so that a power cut at any point leaves the key that the peers know.
 #pragma once
 
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
