@@ -176,10 +176,9 @@ void RemoteClient::use_dial_order() {
 
 void RemoteClient::probe_next() {
   if (probe_ != nullptr || channel_ == nullptr) return;
-  ServerProbe::Listener& listener = *this;
   if (const std::optional<port::Endpoint> own = routes_.next_probe())
-    probe_ =
-        std::make_unique<ServerProbe>(ports_.clock, ports_.network, *own, link_.tls(), listener);
+    probe_ = std::make_unique<ServerProbe>(ports_.clock, ports_.network, *own, link_.tls(),
+                                           [this](bool has_answered) { on_probed(has_answered); });
 }
 
 void RemoteClient::on_probed(bool has_answered) {

@@ -73,7 +73,6 @@ class RemoteClient final : public api::Client,
                            LinkEvents,
                            Reflected,
                            Witness,
-                           ServerProbe::Listener,
                            port::TurnEnd,
                            port::Alarm {
  public:
@@ -129,7 +128,7 @@ class RemoteClient final : public api::Client,
   void on_absent(const api::Key& key) override;
   void on_sign_of_life(bool taken) override;
   void on_unauthorized() override { listener_->on_credentials_refused(); }
-  void on_probed(bool has_answered) override;
+  void on_probed(bool has_answered);
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
 

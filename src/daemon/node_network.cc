@@ -52,7 +52,7 @@ NodeNetwork::NodeNetwork(port_linux::Machine& machine, const Config& config, con
       reconciler_({machine.clock(), machine.links(), machine.host_network()},
                   {config.bridge, layout.node_ip, layout.node_cidr, layout.cluster_cidr,
                    layout.service_cidr, static_cast<uint32_t>(config.pod_mtu)},
-                  *this),
+                  {this, &NodeNetwork::on_reconciled}),
       tunnel_(machine.host_network(),
               machine.tunnel(),
               {config.bridge,

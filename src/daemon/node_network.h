@@ -25,9 +25,7 @@ namespace coracle::daemon {
 // Refuses malformed options before anything is created or joined.
 Result<> check_network_options(const Config& config);
 
-class NodeNetwork final : public node::PodNetwork,
-                          node::NetworkReconciler::Listener,
-                          proxy::LocalPods {
+class NodeNetwork final : public node::PodNetwork, proxy::LocalPods {
  public:
   NodeNetwork(port_linux::Machine& machine, const Config& config, const Layout& layout);
 
@@ -46,7 +44,7 @@ class NodeNetwork final : public node::PodNetwork,
   node::NetworkStatus status() const override;
 
  private:
-  void on_reconciled() override;
+  void on_reconciled();
   std::vector<proxy::LocalPod> local_pods() const override;
 
   port_linux::Machine& machine_;

@@ -9,19 +9,19 @@ std::unique_ptr<StopNotice> StopNotice::send(node::Agent* agent,
                                              api::Client& client,
                                              port::Clock& clock,
                                              std::string node_name,
-                                             Listener& listener) {
+                                             Callback<> done) {
   if (agent == nullptr || !agent->announce_daemon_stop()) return nullptr;
-  return std::make_unique<StopNotice>(client, clock, std::move(node_name), listener);
+  return std::make_unique<StopNotice>(client, clock, std::move(node_name), std::move(done));
 }
 
 StopNotice::StopNotice(api::Client& client,
                        port::Clock& clock,
                        std::string node_name,
-                       Listener& listener)
+                       Callback<> done)
     : client_(client),
       clock_(clock),
       node_name_(std::move(node_name)),
-      listener_(listener) {
+      done_(std::move(done)) {
   subscription_ += client_.subscribe({this, &StopNotice::on_change});
   timer_->arm(clock_.now() + seconds(3));
 }

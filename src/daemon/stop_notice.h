@@ -7,6 +7,7 @@
 #include <string>
 
 #include "api/client.h"
+#include "base/callback.h"
 #include "node/agent.h"
 #include "port/clock.h"
 
@@ -14,32 +15,25 @@ namespace coracle::daemon {
 
 class StopNotice final : port::Alarm {
  public:
-  class Listener {
-   public:
-    virtual void on_stop_announced() = 0;  // or after three seconds without an answer
-
-   protected:
-    ~Listener() = default;
-  };
-
   // Null if there is nothing to announce. `agent` may be null.
+  // `done` is called once it is announced, or after three seconds without an answer.
   static std::unique_ptr<StopNotice> send(node::Agent* agent,
                                           api::Client& client,
                                           port::Clock& clock,
                                           std::string node_name,
-                                          Listener& listener);
-  StopNotice(api::Client& client, port::Clock& clock, std::string node_name, Listener& listener);
+                                          Callback<> done);
+  StopNotice(api::Client& client, port::Clock& clock, std::string node_name, Callback<> done);
   StopNotice(const StopNotice&) = delete;
   StopNotice& operator=(const StopNotice&) = delete;
 
  private:
   void on_change(const api::Change& change);
-  void on_alarm(port::Timer&) override { listener_.on_stop_announced(); }
+  void on_alarm(port::Timer&) override { done_(); }
 
   api::Client& client_;
   port::Clock& clock_;
   const std::string node_name_;
-  Listener& listener_;
+  Callback<> done_;
   const std::unique_ptr<port::Timer> timer_ = clock_.timer(*this);
   Handle subscription_;
 };

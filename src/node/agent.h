@@ -105,7 +105,11 @@ class Agent final : public api::PodLogs, public api::PodStreams, public api::Usa
   StepQueue steps_{ports_.clock};
   BootPacer boot_pacer_{steps_, node_.machine.cpus};
   PodTreeCache pod_trees_{ports_.clock};
-  RunningPods running_{ports_.clock, ports_.disk, ports_.queues, node_.data_directory, pods_};
+  RunningPods running_{ports_.clock,
+                       ports_.disk,
+                       ports_.queues,
+                       node_.data_directory,
+                       {&pods_, &PodTable::wake_blocked_pods}};
   StartGate gate_{node_, pods_, running_};
   NodeHealth health_{ports_, options_, pods_, registration_};
   CrunRuntime crun_{ports_.disk, ports_.sandboxes, options_.runtime_version, options_.runtime};

@@ -73,9 +73,9 @@ void BackupController::on_alarm(port::Timer&) {
     requests_.fail_all(
         fail(Code::kUnavailable, "the leader or the settings have changed meanwhile"));
   if (writes && writer_ == nullptr) {
-    BackupWriter::Listener& listener = *this;
     writer_ = std::make_unique<BackupWriter>(
-        BackupWriter::Parts{context_, nodes_, client_, requests_, node_name_}, settings_, listener);
+        BackupWriter::Parts{context_, nodes_, client_, requests_, node_name_}, settings_,
+        [this] { on_writer_status(); });
   } else {
     on_writer_status();
   }

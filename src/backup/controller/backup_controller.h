@@ -17,7 +17,7 @@ inline constexpr std::string_view kTargetCommand =
 inline constexpr std::string_view kNowCommand = "backup-now";  // [SERIES...]; see requests.h
 inline constexpr std::string_view kDeleteCommand = "backup-delete";  // [force] ID
 
-class BackupController final : port::Alarm, BackupWriter::Listener, RequestReplies {
+class BackupController final : port::Alarm, RequestReplies {
  public:
   BackupController(const ServerContext& context,
                    const Nodes& nodes,
@@ -36,7 +36,7 @@ class BackupController final : port::Alarm, BackupWriter::Listener, RequestRepli
   void on_change(const api::Change& change);
   void on_standing() { review_after({}); }
   void on_alarm(port::Timer& timer) override;
-  void on_writer_status() override;
+  void on_writer_status();
   void reply(uint64_t token, const Result<std::string>& text) override {
     replies_->reply(token, text);
   }

@@ -21,10 +21,10 @@ constinit metrics::Family last_upload(
 
 }  // namespace
 
-BackupWriter::BackupWriter(Parts parts, BackupSettings settings, Listener& listener)
+BackupWriter::BackupWriter(Parts parts, BackupSettings settings, Callback<> on_status)
     : parts_(std::move(parts)),
       settings_(std::move(settings)),
-      listener_(listener),
+      on_status_(std::move(on_status)),
       timer_(parts_.server.host.clock().timer(*this)) {
   review_soon();
 }
@@ -247,7 +247,7 @@ void BackupWriter::publish() {
     if (const std::optional<Wall> time = timetable_.last_success(of_state))
       last_upload.set({of_state ? "state" : "claims"}, Duration{time->ns});
   }
-  listener_.on_writer_status();
+  on_status_();
 }
 
 std::string BackupWriter::summary() const {

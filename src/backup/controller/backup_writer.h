@@ -7,18 +7,12 @@
 #include "backup/controller/requests.h"
 #include "backup/controller/round_job.h"
 #include "backup/controller/timetable.h"
+#include "base/callback.h"
 
 namespace coracle::backup {
 
 class BackupWriter final : RoundJob::Owner, port::Alarm {
  public:
-  class Listener {
-   public:
-    virtual void on_writer_status() = 0;
-
-   protected:
-    ~Listener() = default;
-  };
   struct Parts {
     const ServerContext& server;
     const Nodes& nodes;
@@ -27,7 +21,7 @@ class BackupWriter final : RoundJob::Owner, port::Alarm {
     std::string node_name;
   };
 
-  BackupWriter(Parts parts, BackupSettings settings, Listener& listener);
+  BackupWriter(Parts parts, BackupSettings settings, Callback<> on_status);
 
   void on_change(const api::Change& change);
   void on_request();
@@ -57,7 +51,7 @@ class BackupWriter final : RoundJob::Owner, port::Alarm {
 
   const Parts parts_;
   const BackupSettings settings_;
-  Listener& listener_;
+  Callback<> on_status_;
   const std::unique_ptr<port::Timer> timer_;
   Timetable timetable_;
   HousekeepingMemory memory_;

@@ -96,8 +96,10 @@ Result<> CaptureSession::open(Purpose purpose,
 
 void CaptureSession::open_next_directory() {
   if (places_.size() < volumes_.size()) {
-    nodeapi::ClaimDirectory::Listener& listener = *this;
-    return directories_.emplace_back(host_, *queue_, listener).open(volumes_[places_.size()]);
+    return directories_
+        .emplace_back(host_, *queue_,
+                      [this](const Result<std::string>& path) { on_directory_opened(path); })
+        .open(volumes_[places_.size()]);
   }
   run([places = places_, purpose = purpose_](Capture& capture,
                                              JobClock& clock) -> Result<std::string> {
@@ -135,8 +137,8 @@ void CaptureSession::wait_for_pods() {
                           [this](const ClaimUser& user) { return owner_.is_pod_paused(user.uid); }))
     return timer_->arm(host_.now() + kPodPoll);
   phase_ = Phase::kPreHooks;
-  PodPause::Listener& listener = *this;
-  pause_ = std::make_unique<PodPause>(host_.node, pods_, std::move(users), listener);
+  pause_ = std::make_unique<PodPause>(host_.node, pods_, std::move(users),
+                                      [this](const Result<>& outcome) { on_hooks_done(outcome); });
   pause_->run_hooks(HookPhase::kPre);
 }
 

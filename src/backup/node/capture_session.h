@@ -28,7 +28,7 @@ struct SessionContext {
   SessionOwner& owner;
 };
 
-class CaptureSession final : nodeapi::ClaimDirectory::Listener, PodPause::Listener, port::Alarm {
+class CaptureSession final : port::Alarm {
  public:
   class Listener {
    public:
@@ -97,8 +97,8 @@ class CaptureSession final : nodeapi::ClaimDirectory::Listener, PodPause::Listen
     queue_->submit(job_, port::make_job(port::IfCancelled::kSkip, std::move(job), std::move(done)));
   }
 
-  void on_directory_opened(const Result<std::string>& path) override;
-  void on_hooks_done(const Result<>& outcome) override;
+  void on_directory_opened(const Result<std::string>& path);
+  void on_hooks_done(const Result<>& outcome);
   void on_alarm(port::Timer& timer) override;
   void open_next_directory();
   void wait_for_pods();

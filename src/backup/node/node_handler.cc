@@ -33,8 +33,9 @@ NodeHandler::NodeHandler(const nodeapi::VolumeHost& host,
   subscription_ += host_.node.client.subscribe({this, &NodeHandler::on_change});
   std::vector<ClaimUser> users = PodPause::take_interrupted(host_.node, freezer);
   if (users.empty()) return;
-  PodPause::Listener& listener = *this;
-  interrupted_ = std::make_unique<PodPause>(host_.node, pods, std::move(users), listener);
+  interrupted_ =
+      std::make_unique<PodPause>(host_.node, pods, std::move(users),
+                                 [this](const Result<>& outcome) { on_hooks_done(outcome); });
   timer_->arm(host_.now() + kAdoptionTime);
 }
 

@@ -17,10 +17,7 @@
 
 namespace coracle::backup {
 
-class NodeHandler final : public nodeapi::ClaimContentHandler,
-                          SessionOwner,
-                          PodPause::Listener,
-                          port::Alarm {
+class NodeHandler final : public nodeapi::ClaimContentHandler, SessionOwner, port::Alarm {
  public:
   NodeHandler(const nodeapi::VolumeHost& host, const node::PodTable& pods, port::Freezer& freezer);
   NodeHandler(const NodeHandler&) = delete;
@@ -54,7 +51,7 @@ class NodeHandler final : public nodeapi::ClaimContentHandler,
   void on_session_ended() override;
   void on_export_failed(const std::string& volume, const Error& error) override;
   bool is_pod_paused(const std::string& uid) const override;
-  void on_hooks_done(const Result<>&) override;
+  void on_hooks_done(const Result<>&);
   void on_change(const api::Change& change);
   void on_alarm(port::Timer& timer) override;
 

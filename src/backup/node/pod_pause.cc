@@ -62,11 +62,11 @@ std::vector<ClaimUser> find_users(const api::State& state,
 PodPause::PodPause(const node::NodeContext& node,
                    const node::PodTable& pods,
                    std::vector<ClaimUser> users,
-                   Listener& listener)
+                   Callback<const Result<>&> on_hooks_done)
     : node_(node),
       pods_(pods),
       users_(std::move(users)),
-      listener_(listener),
+      on_hooks_done_(std::move(on_hooks_done)),
       timer_(node.ports.clock.timer(*this)) {}
 
 std::vector<ClaimUser> PodPause::take_interrupted(const node::NodeContext& node,
@@ -167,7 +167,7 @@ void PodPause::on_alarm(port::Timer&) {
   }
   for (size_t i = 0; i < reached_ && !is_pre; ++i)
     static_cast<void>(disk.remove(join({paused_directory(node_), "/", users_[i].uid})));
-  listener_.on_hooks_done(Result<>(outcome_));
+  on_hooks_done_(Result<>(outcome_));
 }
 
 }  // namespace coracle::backup

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "backup/api/hooks.h"
+#include "base/callback.h"
 #include "node/host/node_context.h"
 #include "node/pod/pod_table.h"
 #include "node/probe/attempt.h"
@@ -26,18 +27,11 @@ std::vector<ClaimUser> find_users(const api::State& state,
 
 class PodPause final : node::Attempt::Done, port::Alarm {
  public:
-  class Listener {
-   public:
-    virtual void on_hooks_done(const Result<>& outcome) = 0;  // never from inside a call
-
-   protected:
-    ~Listener() = default;
-  };
-
+  // `on_hooks_done` is never called from inside a call.
   PodPause(const node::NodeContext& node,
            const node::PodTable& pods,
            std::vector<ClaimUser> users,
-           Listener& listener);
+           Callback<const Result<>&> on_hooks_done);
   ~PodPause() { set_probes_paused(false); }
   PodPause(const PodPause&) = delete;
   PodPause& operator=(const PodPause&) = delete;
@@ -63,7 +57,7 @@ class PodPause final : node::Attempt::Done, port::Alarm {
   const node::NodeContext& node_;
   const node::PodTable& pods_;
   const std::vector<ClaimUser> users_;
-  Listener& listener_;
+  Callback<const Result<>&> on_hooks_done_;
   const std::unique_ptr<port::Timer> timer_;
   HookPhase phase_ = HookPhase::kPre;
   size_t next_ = 0;

@@ -55,9 +55,9 @@ void OidcProviders::load_setting() {
         kv("error", read.error().message));
     return;
   }
-  ProviderKeys::Listener& listener = *this;
   for (const json::Node each : config_->authenticators())
-    providers_.push_back(std::make_unique<ProviderKeys>(host_, each, listener));
+    providers_.push_back(
+        std::make_unique<ProviderKeys>(host_, each, [this] { on_download_wait_over(); }));
   load_keys();
 }
 

@@ -14,11 +14,7 @@
 
 namespace coracle::cluster {
 
-class OidcProviders final : public api::IdTokens,
-                            ProviderKeys::Listener,
-                            RecordUpdate::Editor,
-                            port::Alarm,
-                            port::TurnEnd {
+class OidcProviders final : public api::IdTokens, RecordUpdate::Editor, port::Alarm, port::TurnEnd {
  public:
   OidcProviders(Host host, store::Store& store);
   OidcProviders(const OidcProviders&) = delete;
@@ -31,7 +27,7 @@ class OidcProviders final : public api::IdTokens,
 
  private:
   void on_change(const api::Change& change);
-  void on_download_wait_over() override;
+  void on_download_wait_over();
   Result<std::string> revise(json::Node record) override;
   void on_updated(Result<> outcome) override;
   void on_alarm(port::Timer& timer) override;

@@ -43,10 +43,10 @@ class ProviderKeys::DownloadJob final : public port::Job {
   Result<std::string> list_{Error()};
 };
 
-ProviderKeys::ProviderKeys(Host host, json::Node authenticator, Listener& listener)
+ProviderKeys::ProviderKeys(Host host, json::Node authenticator, Callback<> on_wait_over)
     : host_(host),
       authenticator_(authenticator),
-      listener_(listener),
+      on_wait_over_(std::move(on_wait_over)),
       timer_(host.clock().timer(*this)),
       queue_(host.queues().create_interruptible("oidc-keys")) {
   timer_->arm(host_.clock().now());
@@ -62,7 +62,7 @@ bool ProviderKeys::has_signed(const api::WebToken& token) {
 }
 
 void ProviderKeys::on_alarm(port::Timer&) {
-  if (download_.is_pending()) return listener_.on_download_wait_over();
+  if (download_.is_pending()) return on_wait_over_();
   quiet_.reset();
   start_download();
 }
@@ -89,7 +89,7 @@ void ProviderKeys::on_downloaded(const Result<std::string>& list) {
   const Mono now = host_.clock().now();
   quiet_until_ = now + quiet_.delay();
   timer_->arm(now + (has_failed ? retry_.next() : kKeyRefreshInterval));
-  listener_.on_download_wait_over();
+  on_wait_over_();
 }
 
 // Keys that came from another address or under another CA are not trusted.

@@ -11,22 +11,15 @@
 #include "api/oidc/id_tokens.h"
 #include "api/oidc/web_token.h"
 #include "base/backoff.h"
+#include "base/callback.h"
 #include "cluster/host.h"
 
 namespace coracle::cluster {
 
 class ProviderKeys final : port::Alarm {
  public:
-  class Listener {
-   public:
-    virtual void on_download_wait_over() = 0;
-
-   protected:
-    ~Listener() = default;
-  };
-
   // `authenticator` is borrowed from an AuthenticationConfig.
-  ProviderKeys(Host host, json::Node authenticator, Listener& listener);
+  ProviderKeys(Host host, json::Node authenticator, Callback<> on_wait_over);
 
   json::Node authenticator() const { return authenticator_; }
   std::string_view issuer() const { return authenticator_["issuer"]["url"].string(); }
@@ -49,7 +42,7 @@ class ProviderKeys final : port::Alarm {
 
   const Host host_;
   const json::Node authenticator_;
-  Listener& listener_;
+  Callback<> on_wait_over_;
   std::vector<api::WebKey> keys_;
   std::string unsaved_;
   Mono quiet_until_;  // No token starts a download before.

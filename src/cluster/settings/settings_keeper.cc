@@ -47,11 +47,11 @@ SettingValues cluster_settings(store::Store& store, const SettingValues& given) 
 SettingsKeeper::SettingsKeeper(const RecordContext& context,
                                api::Client& client,
                                SettingValues given,
-                               Listener& listener)
+                               Callback<const SettingValues&> on_settings)
     : context_(context),
       client_(client),
       given_(std::move(given)),
-      listener_(listener),
+      on_settings_(std::move(on_settings)),
       update_(context, *this),
 
       notify_(context.clock.timer(*this)) {
@@ -82,7 +82,7 @@ bool SettingsKeeper::is_record_readable() const {
 }
 
 void SettingsKeeper::on_alarm(port::Timer&) {
-  if (is_record_readable()) listener_.on_settings(cluster_settings(context_.store, given_));
+  if (is_record_readable()) on_settings_(cluster_settings(context_.store, given_));
 }
 
 void SettingsKeeper::reconcile() {

@@ -8,6 +8,7 @@
 
 #include "api/credential_records.h"
 #include "api/writer.h"
+#include "base/callback.h"
 #include "cluster/record_update.h"
 #include "cluster/settings/settings.h"
 
@@ -18,20 +19,12 @@ SettingValues cluster_settings(store::Store& store, const SettingValues& given);
 
 class SettingsKeeper final : RecordUpdate::Editor, port::Alarm {
  public:
-  class Listener {
-   public:
-    // They may differ from those in force. Servers are called at different times, so that they do
-    // not all restart at once.
-    virtual void on_settings(const SettingValues& values) = 0;
-
-   protected:
-    ~Listener() = default;
-  };
-
+  // `on_settings` gets values that may differ from those in force. Servers are called at different
+  // times, so that they do not all restart at once.
   SettingsKeeper(const RecordContext& context,
                  api::Client& client,
                  SettingValues given,
-                 Listener& listener);
+                 Callback<const SettingValues&> on_settings);
   SettingsKeeper(const SettingsKeeper&) = delete;
   SettingsKeeper& operator=(const SettingsKeeper&) = delete;
 
@@ -48,7 +41,7 @@ class SettingsKeeper final : RecordUpdate::Editor, port::Alarm {
   RecordContext context_;
   api::Client& client_;
   const SettingValues given_;
-  Listener& listener_;
+  Callback<const SettingValues&> on_settings_;
   const std::string record_name_ = api::settings_record_name();
   RecordUpdate update_;
   std::unique_ptr<port::Timer> notify_;

@@ -21,8 +21,9 @@ Result<Input> AgentDaemon::perform(Effect effect) {
     case Effect::kStartServices:
       return start_services();
     case Effect::kReleaseLeadership:
-      stop_notice_ = StopNotice::send(node_->agent(), connection_->client(),
-                                      state_.platform.clock(), state_.layout.node_name, *this);
+      stop_notice_ =
+          StopNotice::send(node_->agent(), connection_->client(), state_.platform.clock(),
+                           state_.layout.node_name, {this, &AgentDaemon::on_stop_announced});
       return stop_notice_ ? Input::kNone : Input::kLeadershipReleased;
     default:
       ASSERT(effect == Effect::kClose);

@@ -13,7 +13,7 @@
 
 namespace coracle::daemon {
 
-class AgentDaemon final : public Role, StopNotice::Listener {
+class AgentDaemon final : public Role {
  public:
   AgentDaemon(Platform& platform, const Config& config, LifecycleInputs& inputs)
       : state_{platform, inputs, config} {}
@@ -34,7 +34,7 @@ class AgentDaemon final : public Role, StopNotice::Listener {
   Result<> use_kubeconfig();
   Result<> resolve_layout();
   Result<Input> start_services();
-  void on_stop_announced() override { state_.inputs.post(Input::kLeadershipReleased); }
+  void on_stop_announced() { state_.inputs.post(Input::kLeadershipReleased); }
 
   AgentState state_;
   std::unique_ptr<cluster::AgentEnrollment> enrollment_;  // until the services start

@@ -31,9 +31,9 @@ Result<Input> Server::perform(Effect effect) {
           kv("api", state_.layout().local_url));
       return Input::kStarted;
     case Effect::kReleaseLeadership:
-      stop_notice_ =
-          StopNotice::send(node_ ? node_->node().agent() : nullptr, control_plane_->client(),
-                           state_.platform.clock(), state_.node_name(), *this);
+      stop_notice_ = StopNotice::send(node_ ? node_->node().agent() : nullptr,
+                                      control_plane_->client(), state_.platform.clock(),
+                                      state_.node_name(), {this, &Server::on_stop_announced});
       if (!stop_notice_) on_stop_announced();
       return Input::kNone;
     case Effect::kClose:

@@ -16,7 +16,7 @@
 
 namespace coracle::daemon {
 
-class Server final : public Role, StopNotice::Listener {
+class Server final : public Role {
  public:
   Server(Platform& platform, const Config& config, LifecycleInputs& inputs);
 
@@ -27,7 +27,7 @@ class Server final : public Role, StopNotice::Listener {
   Result<> start_services();
   Result<> start_api_and_node();
   Result<> start_operations();
-  void on_stop_announced() override;
+  void on_stop_announced();
   void close();
 
   ServerState state_;

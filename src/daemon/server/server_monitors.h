@@ -21,7 +21,7 @@
 
 namespace coracle::daemon {
 
-class ServerMonitors final : cluster::SettingsKeeper::Listener {
+class ServerMonitors final {
  public:
   ServerMonitors(ServerState& state,
                  ControlPlane& control_plane,
@@ -34,7 +34,7 @@ class ServerMonitors final : cluster::SettingsKeeper::Listener {
   void on_links_changed() { address_.on_links_changed(); }
 
  private:
-  void on_settings(const cluster::SettingValues& values) override;
+  void on_settings(const cluster::SettingValues& values);
 
   ServerState& state_;
   cluster::StoreMending store_damage_;

@@ -49,10 +49,10 @@ DeviceState parse_device_state(json::Node root) {
 
 }  // namespace
 
-DeviceCheckpoint::DeviceCheckpoint(Ports ports, Location location, CheckpointListener& listener)
+DeviceCheckpoint::DeviceCheckpoint(Ports ports, Location location, Callback<> on_durable)
     : ports_(ports),
       location_(std::move(location)),
-      listener_(listener) {}
+      on_durable_(std::move(on_durable)) {}
 
 // Containers that still run were started in this boot, so the loss of the data directory's file
 // cannot give their devices to others.
@@ -158,7 +158,7 @@ void DeviceCheckpoint::on_saved(std::string saved, const Result<>& outcome) {
 void DeviceCheckpoint::on_turn_end() {
   save();
   if (jobs_.is_pending()) return;
-  listener_.on_checkpoint_durable();
+  on_durable_();
 }
 
 }  // namespace coracle::node

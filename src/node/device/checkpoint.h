@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "base/callback.h"
 #include "node/device/local_devices.h"
 #include "port/clock.h"
 #include "port/disk.h"
@@ -50,14 +51,6 @@ struct DeviceState {
   int64_t slices = 0;  // how many ResourceSlices may exist
 };
 
-class CheckpointListener {
- public:
-  virtual void on_checkpoint_durable() = 0;
-
- protected:
-  ~CheckpointListener() = default;
-};
-
 class DeviceCheckpoint final : port::TurnEnd {
  public:
   struct Ports {
@@ -69,7 +62,7 @@ class DeviceCheckpoint final : port::TurnEnd {
     std::string data_directory;
     std::string run_directory;
   };
-  DeviceCheckpoint(Ports ports, Location location, CheckpointListener& listener);
+  DeviceCheckpoint(Ports ports, Location location, Callback<> on_durable);
   DeviceCheckpoint(const DeviceCheckpoint&) = delete;
   DeviceCheckpoint& operator=(const DeviceCheckpoint&) = delete;
 
@@ -87,7 +80,7 @@ class DeviceCheckpoint final : port::TurnEnd {
 
   Ports ports_;
   const Location location_;
-  CheckpointListener& listener_;
+  Callback<> on_durable_;
   std::string boot_id_;
   std::string written_;  // to the run directory
   std::string durable_;

@@ -47,7 +47,7 @@ Devices::Devices(const DevicePorts& ports, api::Client& client, DeviceOptions op
       options_(std::move(options)),
       checkpoint_({ports.clock, ports.disk, ports.queues},
                   {options_.data_directory, options_.run_directory},
-                  *this) {}
+                  {this, &Devices::wake}) {}
 
 void Devices::start(std::unique_ptr<DeviceHost> host) {
   host_ = std::move(host);

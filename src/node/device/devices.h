@@ -34,11 +34,7 @@ struct DevicePorts {
   budget::Budget& budget;
 };
 
-class Devices final : port::FileEvents,
-                      port::TurnEnd,
-                      port::Alarm,
-                      CheckpointListener,
-                      PluginListener {
+class Devices final : port::FileEvents, port::TurnEnd, port::Alarm, PluginListener {
  public:
   Devices(const DevicePorts& ports, api::Client& client, DeviceOptions options);
   Devices(const Devices&) = delete;
@@ -77,7 +73,6 @@ class Devices final : port::FileEvents,
   void on_files_changed() override;
   void on_turn_end() override;
   void on_alarm(port::Timer&) override { wake(); }
-  void on_checkpoint_durable() override { wake(); }
   void on_plugins_changed() override;
   void wake();
   void listen_for_plugins();

@@ -10,7 +10,6 @@
 
 #include "api/client.h"
 #include "node/api/shutdown.h"
-#include "node/pod/running_pods.h"
 #include "port/clock.h"
 
 namespace coracle::node {
@@ -18,7 +17,7 @@ namespace coracle::node {
 class PodActor;
 using PodActors = std::map<std::string, std::unique_ptr<PodActor>, std::less<>>;  // by UID
 
-class PodTable final : public StoppablePods, public RunningPodsListener, port::TurnEnd {
+class PodTable final : public StoppablePods, port::TurnEnd {
  public:
   PodTable(const api::Client& client, port::Clock& clock, std::string node_name);
   ~PodTable();
@@ -38,7 +37,6 @@ class PodTable final : public StoppablePods, public RunningPodsListener, port::T
 
  private:
   std::vector<StoppablePod*> stoppable_pods() override;
-  void on_removals_durable() override { wake_blocked_pods(); }
   void on_turn_end() override;
 
   const api::Client& client_;

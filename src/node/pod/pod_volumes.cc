@@ -26,9 +26,9 @@ PodVolumes::PodVolumes(PodContext& context, NodeVolumes& volumes, LocalStorage& 
       local_storage_(storage),
       tokens_(node_.client,
               node_.ports.clock,
-              *this,
+              {this, &PodVolumes::on_tokens},
               node_.options.remote_heartbeat >= api::kMeteredHeartbeat),
-      owner_(node_.ports.disk, node_.ports.queues, *this) {}
+      owner_(node_.ports.disk, node_.ports.queues, {this, &PodVolumes::on_owned}) {}
 
 std::optional<PreparedVolumes> PodVolumes::prepare(json::Node pod) {
   ASSERT(record_.phase == Phase::kNew && !is_preparing_);

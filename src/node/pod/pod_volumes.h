@@ -17,7 +17,7 @@
 
 namespace coracle::node {
 
-class PodVolumes final : VolumeJobListener, TokenListener, OwnerListener, FootprintListener {
+class PodVolumes final : VolumeJobListener, FootprintListener {
  public:
   PodVolumes(PodContext& context, NodeVolumes& volumes, LocalStorage& storage);
 
@@ -45,8 +45,8 @@ class PodVolumes final : VolumeJobListener, TokenListener, OwnerListener, Footpr
   bool ensure_room(json::Node pod);
   void update_files(json::Node pod);
   void on_volumes_prepared(PreparedVolumes volumes) override;
-  void on_tokens(bool ok, std::string_view why) override;
-  void on_owned(const std::string& volume, const Result<>& outcome) override;
+  void on_tokens(bool ok, std::string_view why);
+  void on_owned(const std::string& volume, const Result<>& outcome);
   void on_footprints(const Footprints& footprints) override;
 
   PodContext& context_;

@@ -43,13 +43,13 @@ RunningPods::RunningPods(port::Clock& clock,
                          port::Disk& disk,
                          port::JobQueues& queues,
                          std::string data_directory,
-                         RunningPodsListener& listener)
+                         Callback<> on_removals_durable)
     : clock_(clock),
       disk_(disk),
       file_queue_(queues.queue(port::QueueName::kPodFiles)),
       job_queue_(queues.queue(port::QueueName::kNodeState)),
       data_directory_(std::move(data_directory)),
-      listener_(listener),
+      on_removals_durable_(std::move(on_removals_durable)),
       timer_(clock.timer(*this)) {}
 
 bool RunningPods::open() {
@@ -116,7 +116,7 @@ void RunningPods::on_synced(uint64_t batch, const Result<>& outcome) {
   const size_t durable =
       std::erase_if(removals_, [batch](const auto& removal) { return removal.second <= batch; });
   timer_->arm(clock_.now() + (removals_.empty() ? kBatchWindow : Duration{}));
-  if (durable > 0) listener_.on_removals_durable();
+  if (durable > 0) on_removals_durable_();
 }
 
 }  // namespace coracle::node

@@ -11,19 +11,12 @@
 #include <set>
 #include <string>
 
+#include "base/callback.h"
 #include "port/clock.h"
 #include "port/disk.h"
 #include "port/jobs.h"
 
 namespace coracle::node {
-
-class RunningPodsListener {
- public:
-  virtual void on_removals_durable() = 0;
-
- protected:
-  ~RunningPodsListener() = default;
-};
 
 class RunningPods final : port::Alarm {
  public:
@@ -31,7 +24,7 @@ class RunningPods final : port::Alarm {
               port::Disk& disk,
               port::JobQueues& queues,
               std::string data_directory,
-              RunningPodsListener& listener);
+              Callback<> on_removals_durable);
   RunningPods(const RunningPods&) = delete;
   RunningPods& operator=(const RunningPods&) = delete;
 
@@ -55,7 +48,7 @@ class RunningPods final : port::Alarm {
   port::JobQueue& file_queue_;
   port::JobQueue& job_queue_;  // for syncs
   const std::string data_directory_;
-  RunningPodsListener& listener_;
+  Callback<> on_removals_durable_;
   std::set<std::string> uids_;
   std::map<std::string, uint64_t> removals_;  // UID -> the batch that makes it durable
   uint64_t next_batch_ = 1;

@@ -103,9 +103,8 @@ void AgentTunnel::use_channel(http::Channel* channel) {
 }
 
 void AgentTunnel::on_alarm(port::Timer&) {
-  TunnelClient::Listener& listener = *this;
   streams::TunnelDialer* dialer = this;
-  client_ = std::make_unique<TunnelClient>(context_.clock, dialer, listener);
+  client_ = std::make_unique<TunnelClient>(context_.clock, dialer, [this] { on_tunnel_closed(); });
   client_->start(*channel_);
   opened_at_ = context_.clock.now();
 }

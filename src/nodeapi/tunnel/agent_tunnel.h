@@ -17,7 +17,7 @@ namespace coracle::nodeapi {
 // the node's own address only the declared TCP ports of its hostNetwork Pods are allowed.
 bool is_pod_endpoint(const api::State& state, std::string_view node, const port::Endpoint& to);
 
-class AgentTunnel final : streams::TunnelDialer, TunnelClient::Listener, port::Alarm {
+class AgentTunnel final : streams::TunnelDialer, port::Alarm {
  public:
   struct Context {
     const api::State& state;
@@ -38,7 +38,7 @@ class AgentTunnel final : streams::TunnelDialer, TunnelClient::Listener, port::A
   Result<std::unique_ptr<port::Stream>> dial(const streams::TunnelTarget& target,
                                              port::StreamEvents& events) override;
   port::Acceptor* acceptor_for(const streams::TunnelTarget& target) override;
-  void on_tunnel_closed() override;
+  void on_tunnel_closed();
   void on_alarm(port::Timer& timer) override;
 
   const Context context_;

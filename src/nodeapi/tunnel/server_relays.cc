@@ -12,13 +12,13 @@ constexpr Duration kRelayIdle = seconds(40);  // longer than the periods of metr
 
 }  // namespace
 
-class ServerRelays::Connection final : http::ChannelEvents, TunnelClient::Listener {
+class ServerRelays::Connection final : http::ChannelEvents {
  public:
   Connection(ServerRelays& relays,
              const port::Endpoint& server,
              std::shared_ptr<const http::TlsClientContext> tls)
       : channel(relays.clock_, relays.network_, server, std::move(tls), *this),
-        client(relays.clock_, nullptr, *this) {}
+        client(relays.clock_, nullptr, [this] { is_closed = true; }) {}
 
   http::Channel channel;
   TunnelClient client;
@@ -31,7 +31,6 @@ class ServerRelays::Connection final : http::ChannelEvents, TunnelClient::Listen
     is_closed = true;
     client.multiplexer().close(join({"cannot ask another server: ", why}));
   }
-  void on_tunnel_closed() override { is_closed = true; }
 };
 
 ServerRelays::ServerRelays(port::Clock& clock,

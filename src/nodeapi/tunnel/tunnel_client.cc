@@ -35,7 +35,7 @@ void TunnelClient::end(std::string_view why) {
   multiplexer_.close(why);
   channel_ = nullptr;
   stream_.cancel();
-  listener_.on_tunnel_closed();
+  on_closed_();
 }
 
 }  // namespace coracle::nodeapi

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "base/callback.h"
 #include "http/channel.h"
 #include "streams/tunnel/multiplexer.h"
 
@@ -11,18 +12,9 @@ namespace coracle::nodeapi {
 
 class TunnelClient final : http::DuplexEvents, streams::TunnelTransport {
  public:
-  class Listener {
-   public:
-    // Once. `status` is 0 if the server did not answer. The client must not be destroyed from
-    // inside.
-    virtual void on_tunnel_closed() = 0;
-
-   protected:
-    ~Listener() = default;
-  };
-
-  TunnelClient(port::Clock& clock, streams::TunnelDialer* dialer, Listener& listener)
-      : listener_(listener),
+  // `on_closed` is called once, and must not destroy the client.
+  TunnelClient(port::Clock& clock, streams::TunnelDialer* dialer, Callback<> on_closed)
+      : on_closed_(std::move(on_closed)),
         multiplexer_(clock, *this, dialer) {}
   TunnelClient(const TunnelClient&) = delete;
   TunnelClient& operator=(const TunnelClient&) = delete;
@@ -41,7 +33,7 @@ class TunnelClient final : http::DuplexEvents, streams::TunnelTransport {
   void on_broken(std::string_view why) override { end(why); }
   void end(std::string_view why);
 
-  Listener& listener_;
+  Callback<> on_closed_;
   http::Channel* channel_ = nullptr;
   std::string early_;  // written before start()
   int status_ = 0;

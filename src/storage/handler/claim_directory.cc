@@ -31,9 +31,9 @@ void ClaimDirectory::mount_share(const port::NfsShare& share) {
     return store.mount(share);
   };
   const auto take = [this](Result<std::unique_ptr<port::PrivateMount>> mounted) {
-    if (!mounted) return listener_.on_directory_opened(mounted.error());
+    if (!mounted) return on_opened_(mounted.error());
     if (share_ == nullptr) share_ = std::move(*mounted);
-    listener_.on_directory_opened(share_->path());
+    on_opened_(share_->path());
   };
   queue_.submit(jobs_, port::make_job(port::IfCancelled::kSkip, std::move(mount), take));
 }
@@ -52,7 +52,7 @@ void ClaimDirectory::on_alarm(port::Timer&) {
   if (!path && node::is_waiting(path.error()) && host_.now() < give_up_at_)
     return poll_->arm(host_.now() + kMountPoll);
   if (!path) path.error().code = Code::kUnavailable;
-  listener_.on_directory_opened(path);
+  on_opened_(path);
 }
 
 void ClaimDirectory::open(const std::string& volume) {
@@ -75,9 +75,7 @@ void ClaimDirectory::open(const std::string& volume) {
     return root ? node::VolumeDirectory(disk, data, *root).path() : path;
   };
   queue_.submit(jobs_, port::make_job(port::IfCancelled::kSkip, std::move(locate),
-                                      [this](const std::string& path) {
-                                        listener_.on_directory_opened(path);
-                                      }));
+                                      [this](const std::string& path) { on_opened_(path); }));
 }
 
 }  // namespace coracle::nodeapi

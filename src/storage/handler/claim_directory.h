@@ -5,25 +5,20 @@
 
 #include <string>
 
+#include "base/callback.h"
 #include "storage/handler/volume_host.h"
 
 namespace coracle::nodeapi {
 
 class ClaimDirectory final : port::Alarm {
  public:
-  class Listener {
-   public:
-    // Once for each open(), and never from inside it. The directory itself need not exist.
-    virtual void on_directory_opened(const Result<std::string>& path) = 0;
-
-   protected:
-    ~Listener() = default;
-  };
-
-  ClaimDirectory(const VolumeHost& host, port::JobQueue& queue, Listener& listener)
+  // `on_opened` is called once for each open(), never from inside it. The path need not exist.
+  ClaimDirectory(const VolumeHost& host,
+                 port::JobQueue& queue,
+                 Callback<const Result<std::string>&> on_opened)
       : host_(host),
         queue_(queue),
-        listener_(listener),
+        on_opened_(std::move(on_opened)),
         poll_(host.node.ports.clock.timer(*this)) {}
   ~ClaimDirectory();
 
@@ -40,7 +35,7 @@ class ClaimDirectory final : port::Alarm {
 
   const VolumeHost& host_;
   port::JobQueue& queue_;
-  Listener& listener_;
+  Callback<const Result<std::string>&> on_opened_;
   std::string volume_;  // if it is replicated
   std::string user_;
   std::unique_ptr<port::PrivateMount> share_;  // if it is an NFS volume

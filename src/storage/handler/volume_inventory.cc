@@ -195,12 +195,12 @@ class DiscardJob final : public InventoryJob {
 
 // It has a queue of its own, because a disk or a share may hang. It outlives its response until
 // its job has ended, as a ClaimDirectory must.
-class VolumeInventory::Request final : public AnswerListener, ClaimDirectory::Listener {
+class VolumeInventory::Request final : public AnswerListener {
  public:
   Request(VolumeInventory& owner, http::Response& own)
       : response(&own),
         queue(owner.host_.node.ports.queues.create("volume-list", port::Priority::kNormal)),
-        directory(owner.host_, *queue, *this),
+        directory(owner.host_, *queue, {this, &Request::on_directory_opened}),
         owner_(owner) {}
 
   http::Response* response;  // null once it is gone
@@ -209,7 +209,7 @@ class VolumeInventory::Request final : public AnswerListener, ClaimDirectory::Li
   port::JobHandle job;
 
  private:
-  void on_directory_opened(const Result<std::string>& path) override {
+  void on_directory_opened(const Result<std::string>& path) {
     auto describe = [&disk = owner_.host_.node.ports.disk, path]() -> Result<std::string> {
       return path ? describe_directory(disk, *path) : path;
     };

@@ -15,7 +15,7 @@
 
 namespace coracle::nodeapi {
 
-class VolumeReceiver final : ClaimDirectory::Listener, ReceiveListener {
+class VolumeReceiver final : ReceiveListener {
  public:
   VolumeReceiver(const VolumeHost& host, std::string volume);
   VolumeReceiver(const VolumeReceiver&) = delete;
@@ -42,7 +42,7 @@ class VolumeReceiver final : ClaimDirectory::Listener, ReceiveListener {
   bool may_resume(const Error& error);
   void retry_later(const Error& error);
 
-  void on_directory_opened(const Result<std::string>& path) override;
+  void on_directory_opened(const Result<std::string>& path);
   void on_received(size_t bytes, std::string_view obstacle) override;
   Result<std::string> take_uploaded() override { return upload_.take(); }
   void on_step_done(const Result<>& outcome) override;
@@ -51,7 +51,7 @@ class VolumeReceiver final : ClaimDirectory::Listener, ReceiveListener {
   const VolumeHost& host_;
   const std::string volume_;
   const std::unique_ptr<port::InterruptibleQueue> queue_;
-  ClaimDirectory directory_{host_, *queue_, *this};
+  ClaimDirectory directory_{host_, *queue_, {this, &VolumeReceiver::on_directory_opened}};
   std::string path_;  // empty until the directory is open
   budget::Reservation memory_;
   Upload upload_;

@@ -14,7 +14,7 @@
 
 namespace coracle::nodeapi {
 
-class VolumeSender final : ClaimDirectory::Listener {
+class VolumeSender final {
  public:
   VolumeSender(const VolumeHost& host, std::string volume);
 
@@ -31,14 +31,14 @@ class VolumeSender final : ClaimDirectory::Listener {
     std::string body;
     port::JobHandle job;
   };
-  void on_directory_opened(const Result<std::string>& path) override;
+  void on_directory_opened(const Result<std::string>& path);
   void submit_requests();
   void forget(http::Response& response);
 
   const VolumeHost& host_;
   const std::string volume_;
   const std::unique_ptr<port::JobQueue> queue_;
-  ClaimDirectory directory_{host_, *queue_, *this};
+  ClaimDirectory directory_{host_, *queue_, {this, &VolumeSender::on_directory_opened}};
   std::string path_;                  // empty until the directory is open
   std::shared_ptr<SyncSource> sync_;  // Only jobs use it.
   budget::Reservation sync_memory_;

@@ -87,10 +87,10 @@ void add_warning(NetworkStatus& status, std::string_view reason, std::string_vie
 
 NetworkReconciler::NetworkReconciler(const NetworkPorts& ports,
                                      NetworkOptions options,
-                                     Listener& listener)
+                                     Callback<> on_reconciled)
     : ports_(ports),
       options_(std::move(options)),
-      listener_(listener),
+      on_reconciled_(std::move(on_reconciled)),
       retry_(ports.clock.timer(*this)) {}
 
 void NetworkReconciler::follow_service_ranges(api::Client& client) {
@@ -116,7 +116,7 @@ Result<> NetworkReconciler::reconcile() {
   if (status.message != status_.message && !status.message.empty())
     LOG(kWarn, "node: the Pod network is degraded", kv("error", status.message));
   status_ = std::move(status);
-  listener_.on_reconciled();
+  on_reconciled_();
   return repaired;
 }
 

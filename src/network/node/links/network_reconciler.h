@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/client.h"
+#include "base/callback.h"
 #include "network/api/pod_network.h"
 #include "port/clock.h"
 #include "port/host_network.h"
@@ -46,15 +47,7 @@ std::string forward_drop_remedy(const std::string& bridge);
 
 class NetworkReconciler final : port::Alarm {
  public:
-  class Listener {
-   public:
-    virtual void on_reconciled() = 0;
-
-   protected:
-    ~Listener() = default;
-  };
-
-  NetworkReconciler(const NetworkPorts& ports, NetworkOptions options, Listener& listener);
+  NetworkReconciler(const NetworkPorts& ports, NetworkOptions options, Callback<> on_reconciled);
   NetworkReconciler(const NetworkReconciler&) = delete;
   NetworkReconciler& operator=(const NetworkReconciler&) = delete;
 
@@ -80,7 +73,7 @@ class NetworkReconciler final : port::Alarm {
 
   NetworkPorts ports_;
   const NetworkOptions options_;
-  Listener& listener_;
+  Callback<> on_reconciled_;
   const NetworkedPods* pods_ = nullptr;
   api::Client* client_ = nullptr;
   NetworkStatus status_;

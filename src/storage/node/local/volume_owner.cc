@@ -79,7 +79,7 @@ class VolumeOwner::Walk final : public port::Job {
           kv("error", last_refusal_));
     std::erase(owner_.under_way_, volume_.name);
     if (outcome_) owner_.done_.push_back(volume_.name);
-    owner_.listener_.on_owned(volume_.name, outcome_);
+    owner_.on_owned_(volume_.name, outcome_);
   }
 
   VolumeOwner& owner_;

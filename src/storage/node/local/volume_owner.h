@@ -10,28 +10,23 @@
 #include <string_view>
 #include <vector>
 
+#include "base/callback.h"
 #include "port/disk.h"
 #include "port/jobs.h"
 #include "storage/node/volumes/claims.h"
 
 namespace coracle::node {
 
-class OwnerListener {
- public:
-  virtual void on_owned(const std::string& volume, const Result<>& outcome) = 0;
-
- protected:
-  ~OwnerListener() = default;
-};
-
 class VolumeOwner {
  public:
-  VolumeOwner(port::Disk& disk, port::JobQueues& queues, OwnerListener& listener)
+  VolumeOwner(port::Disk& disk,
+              port::JobQueues& queues,
+              Callback<const std::string&, const Result<>&> on_owned)
       : disk_(disk),
         queues_(queues),
-        listener_(listener) {}
+        on_owned_(std::move(on_owned)) {}
 
-  // True when all of them are done; else on_owned() tells of each.
+  // True when all of them are done; otherwise `on_owned` is called for each.
   bool ensure(json::Node pod, const std::vector<GroupVolume>& volumes);
   bool is_walking() const { return jobs_.is_pending(); }
 
@@ -39,7 +34,7 @@ class VolumeOwner {
   class Walk;
   port::Disk& disk_;
   port::JobQueues& queues_;
-  OwnerListener& listener_;
+  Callback<const std::string&, const Result<>&> on_owned_;
   std::vector<std::string> done_;  // names of volumes
   std::vector<std::string> under_way_;
   std::unique_ptr<port::JobQueue> job_queue_;  // The Pod's volumes may be on a disk of their own.

@@ -112,13 +112,13 @@ void Tokens::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   State& state = states_[index];
   state.pending = false;
   state.ask_at = clock_.now() + kRetry;
-  if (!answer) return listener_.on_tokens(false, answer.error().message);
+  if (!answer) return on_tokens_(false, answer.error().message);
   json::Tree tree;
   const Result<json::Node> parsed = tree.parse((*answer)->text());
   const json::Node status = parsed ? (*parsed)["status"] : json::Node();
   const auto expires = parse_rfc3339(status["expirationTimestamp"].string());
   if (status["token"].string().empty() || !expires)
-    return listener_.on_tokens(false, "the TokenRequest response contains no token");
+    return on_tokens_(false, "the TokenRequest response contains no token");
   texts_[index].text = status["token"].string();
   texts_[index].expires = *expires;
   // The server's clock may be ahead of this one.
@@ -128,7 +128,7 @@ void Tokens::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   const Duration wait = std::clamp(Duration{life.ns / 5 * 4}, kRetry, kRenewMax);
   state.stale = state.request_stale;
   state.ask_at = clock_.now() + (state.stale ? Duration{} : wait);
-  listener_.on_tokens(true, {});
+  on_tokens_(true, {});
 }
 
 }  // namespace coracle::node

@@ -9,27 +9,23 @@
 #include <vector>
 
 #include "api/client.h"
+#include "base/callback.h"
 #include "json/tree.h"
 #include "port/clock.h"
 #include "storage/node/volumes/volumes.h"
 
 namespace coracle::node {
 
-class TokenListener {
- public:
-  virtual void on_tokens(bool ok, std::string_view why) = 0;
-
- protected:
-  ~TokenListener() = default;
-};
-
 class Tokens final {
  public:
   // With `is_metered`, a token that the server has made valid for a year is renewed once a day.
-  Tokens(api::Client& client, port::Clock& clock, TokenListener& listener, bool is_metered)
+  Tokens(api::Client& client,
+         port::Clock& clock,
+         Callback<bool, std::string_view> on_tokens,
+         bool is_metered)
       : client_(client),
         clock_(clock),
-        listener_(listener),
+        on_tokens_(std::move(on_tokens)),
         is_metered_(is_metered) {}
   Tokens(const Tokens&) = delete;
   Tokens& operator=(const Tokens&) = delete;
@@ -59,7 +55,7 @@ class Tokens final {
 
   api::Client& client_;
   port::Clock& clock_;
-  TokenListener& listener_;
+  Callback<bool, std::string_view> on_tokens_;
   const bool is_metered_;
   std::vector<TokenText> texts_;  // text empty: not there yet
   std::vector<State> states_;     // parallel
