@@ -163,7 +163,7 @@ target_link_libraries(pki PRIVATE ${mbedtls_target})
 target_link_libraries(http PUBLIC PkgConfig::NGHTTP2 PkgConfig::ZLIB PRIVATE ${mbedtls_target})
 target_link_options(http INTERFACE $<TARGET_PROPERTY:${mbedtls_target},INTERFACE_HANDSHAKE_OPTIONS>)
 target_link_libraries(archive PUBLIC PkgConfig::ZLIB PkgConfig::ZSTD)
-target_link_libraries(store PUBLIC json PkgConfig::SQLITE PkgConfig::ZLIB)
+target_link_libraries(store PUBLIC PkgConfig::SQLITE PkgConfig::ZLIB)
 target_link_libraries(port_linux PUBLIC PkgConfig::UV PkgConfig::MNL PkgConfig::NFTNL)
 target_link_libraries(port_sim PUBLIC PkgConfig::SQLITE)
 
