@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""try_leaks.py [FILE...]: finds each TRY that returns from the middle of a construction. GCC then neither destroys the members that a braced
-initializer has made so far, nor frees the memory of a `new`. Without arguments it checks src/ and port/."""
+"""try_leaks.py [FILE...]: finds each TRY that returns from the middle of a construction. GCC then neither destroys the members that a
+braced initializer has made so far, nor frees the memory of a `new`. Without arguments it checks src/ and port/."""
 import dataclasses
 import re
 import sys
