@@ -185,6 +185,13 @@ void Calls::drop_cancelled() {
   std::erase_if(running_, [](const auto& each) { return !each->done.is_pending(); });
 }
 
+// Ending a call can change the list, so that loops search it anew each time.
+Calls::Running* Calls::find(const auto& matches) const {
+  const auto found =
+      std::ranges::find_if(running_, [&](const auto& each) { return matches(*each); });
+  return found == running_.end() ? nullptr : found->get();
+}
+
 // A Pod must not wait for a token that nobody could check anyway: until a server can be reached it
 // has one that is worth nothing, and asks again every minute.
 Result<api::ObjectRef> Calls::answer_offline(const Running& running) const {
@@ -218,6 +225,8 @@ void Calls::ended(Running& running, Result<api::ObjectRef> result) {
   const auto found =
       std::ranges::find_if(running_, [&](const auto& each) { return each.get() == &running; });
   ASSERT(found != running_.end());
+  over_.push_back(std::move(*found));  // first, because the witness may submit another call
+  running_.erase(found);
   if (running.sent && running.call.key.kind == &api::kLease)
     witness_.on_sign_of_life(result || (result.error().code != Code::kUnavailable &&
                                         result.error().code != Code::kTimeout));
@@ -230,8 +239,6 @@ void Calls::ended(Running& running, Result<api::ObjectRef> result) {
       witness_.on_absent(running.call.key);
   }
   answers_.add(std::move(running.done), std::move(result));
-  over_.push_back(std::move(*found));
-  running_.erase(found);
   clock_.at_turn_end(*this);
 }
 
@@ -242,11 +249,7 @@ void Calls::on_turn_end() {
 void Calls::link_up(http::Channel& channel) {
   channel_ = &channel;
   drop_cancelled();
-  std::vector<Running*> waiting;
-  for (const auto& each : running_) {
-    if (!each->sent) waiting.push_back(each.get());
-  }
-  for (Running* each : waiting)
+  while (Running* const each = find([](const Running& call) { return !call.sent; }))
     begin(*each);
 }
 
@@ -264,11 +267,8 @@ void Calls::set_timer() {
 
 void Calls::on_alarm(port::Timer&) {
   drop_cancelled();
-  std::vector<Running*> late;
-  for (const auto& each : running_) {
-    if (each->until <= clock_.now()) late.push_back(each.get());
-  }
-  for (Running* each : late) {
+  const Mono now = clock_.now();
+  while (Running* const each = find([now](const Running& call) { return call.until <= now; })) {
     each->request.cancel();
     ended(*each, each->sent ? fail(Code::kTimeout, "request timed out") : answer_offline(*each));
   }

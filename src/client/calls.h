@@ -46,6 +46,7 @@ class Calls final : port::TurnEnd, port::Alarm {
   void on_alarm(port::Timer& timer) override;
   void set_timer();
   void drop_cancelled();
+  Running* find(const auto& matches) const;
 
   port::Clock& clock_;
   Witness& witness_;
