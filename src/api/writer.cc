@@ -45,6 +45,12 @@ void Writer::pause(Duration time) {
   schedule();
 }
 
+void Writer::continue_after(const Result<>& outcome) {
+  if (!outcome) return back_off();
+  backoff_.reset();
+  schedule_now();
+}
+
 void Writer::back_off() {
   pause(backoff_.next());
 }

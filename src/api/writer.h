@@ -34,7 +34,9 @@ class Writer final : port::Alarm {
   void schedule(Duration after = {});
   void schedule_now();  // ends a pause
   void pause(Duration time);
-  void back_off();  // for a failure of the component's other work
+  // For the component's other work: calls `reconcile` at once after a success, or after a back-off.
+  void continue_after(const Result<>& outcome);
+  void back_off();
 
   // `done` gets the answer before `reconcile` is called. Neither may destroy the Writer.
   void submit(Call call, AnswerCallback done = {});

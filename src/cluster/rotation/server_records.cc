@@ -158,7 +158,7 @@ void ServerRecords::on_updated(Result<> outcome) {
   token_stored_ = false;
   if (task_ == Task::kAdmin) LOG(kInfo, "cluster: the administrator's kubeconfig was renewed");
   has_warned_ = false;
-  check();
+  writer_.continue_after(outcome);
 }
 
 void ServerRecords::warn_if_lasting(const Error& error) {

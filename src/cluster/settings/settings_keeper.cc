@@ -103,8 +103,7 @@ Result<std::string> SettingsKeeper::revise(json::Node record) {
 }
 
 void SettingsKeeper::on_updated(Result<> outcome) {
-  if (outcome) return writer_.schedule_now();
-  writer_.back_off();
+  writer_.continue_after(outcome);
 }
 
 void SettingsKeeper::publish_for_agents(const SettingValues& values) {

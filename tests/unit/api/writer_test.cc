@@ -72,6 +72,16 @@ TEST_F(WriterTest, BacksOffWhenASuccessfulWriteHasNoEffect) {
   EXPECT_EQ(sent_at_ms, (std::vector<int64_t>{0, 0, 100, 300}));
 }
 
+TEST_F(WriterTest, ASuccessOfOtherWorkResetsTheBackOff) {
+  const Duration first = writer->backoff_delay();
+  writer->continue_after(fail(Code::kUnavailable, "no leader"));
+  writer->continue_after(fail(Code::kUnavailable, "no leader"));
+  EXPECT_GT(writer->backoff_delay(), first);
+  writer->continue_after({});
+  EXPECT_EQ(writer->backoff_delay(), first);
+  EXPECT_FALSE(writer->is_paused());
+}
+
 TEST_F(WriterTest, WaitsForAnAnswerAndThenSleeps) {
   world.run_for(seconds(1));
   writer->schedule_now();

@@ -49,10 +49,7 @@ void NodeKey::on_change(const api::Change& change) {
 }
 
 void NodeKey::continue_after(const Result<>& outcome) {
-  if (outcome)
-    writer_.schedule_now();
-  else
-    writer_.back_off();
+  writer_.continue_after(outcome);
   set_problem(outcome);
 }
 
