@@ -8,6 +8,7 @@
 
 #include <memory>
 
+#include "base/subscribers.h"
 #include "client/cache.h"
 #include "daemon/local_node.h"
 #include "daemon/platform.h"
@@ -37,7 +38,9 @@ class StandaloneNode final : api::Client, proxy::ClusterHealth, port::FileEvents
   const api::State& state() const override { return cache_; }
   Handle subscribe(api::ChangeCallback) override { return {}; }
   // Requests stay unanswered, so that nobody repeats them or logs their failure.
-  Handle submit(api::Call, api::AnswerCallback) override { return {}; }
+  Handle submit(api::Call, api::AnswerCallback done) override {
+    return unanswered_.add(std::move(done));
+  }
   bool is_healthy() override { return false; }
   void on_files_changed() override;
   void on_alarm(port::Timer& timer) override;
@@ -46,6 +49,7 @@ class StandaloneNode final : api::Client, proxy::ClusterHealth, port::FileEvents
   Config config_;
   bool reads_cache_ = false;
   client::Cache cache_;
+  Subscribers<Result<api::ObjectRef>> unanswered_;
   std::unique_ptr<port::Timer> timer_;
   std::unique_ptr<port::FileWatch> watch_;  // until there is a manifest
   std::unique_ptr<LocalNode> node_;
