@@ -32,7 +32,7 @@ void ServerNode::on_change(const api::Change& change) {
 
 void ServerNode::reconcile() {
   const api::ObjectRef node = client_.state().get(api::kNode, {}, name_);
-  if (node && !has_agent_) remove_if_empty(*node);
+  if (node && !has_agent_ && !node->deleting()) remove_if_empty(*node);
   if (node || !has_agent_) return;
   api::Call call;
   call.key = {&api::kNode, {}, name_};
