@@ -212,6 +212,7 @@ std::string record_text(const PodRecord& record) {
   out.member("message", std::string_view(record.message));
   if (!record.resources.empty()) out.member("resources", std::string_view(record.resources));
   if (record.restarts_all) out.member("restartsAll", true);
+  if (record.is_rejected) out.member("rejected", true);
   out.key("containers");
   out.begin_array();
   for (const ContainerState& state : record.containers)
@@ -241,6 +242,7 @@ Result<PodRecord> parse_record(std::string_view text) {
   record.message = root["message"].string();
   record.resources = root["resources"].string();
   record.restarts_all = root["restartsAll"].boolean();
+  record.is_rejected = root["rejected"].boolean();
   for (const json::Node state : root["containers"])
     record.containers.push_back(read_state(state));
   return record;

@@ -127,9 +127,9 @@ struct PodRecord {
   std::string message;
   std::string resources;      // spec.resources in force, as JSON; empty: as in the spec
   bool restarts_all = false;  // a restart rule asks for it, and some container may still run
+  bool is_rejected = false;   // by the node's admission
 
   // --- Not kept.
-  bool is_rejected = false;            // by the node's admission
   std::vector<std::string> preempted;  // UIDs of the Pods that must end before this one starts
   ResizeState resize;
   std::optional<Ip> last_ip;  // what its status shows when `ip` is another's again
