@@ -200,7 +200,8 @@ Result<std::string> ask_daemon(port_linux::Machine& machine,
   const json::Node answer = TRY(tree.parse(std::string_view(question.line).substr(0, end)));
   std::string text(answer["text"].string());
   if (answer["ok"].boolean()) return text;
-  const std::string_view reason = answer["reason"].string();
+  const std::string_view reason =
+      answer["reason"].string(text == kNotAServerText ? kNotAServer : "");
   Error error = fail(reason == kNotAServer ? Code::kMethodNotAllowed : Code::kUnavailable, text);
   return reason.empty() ? error : with_reason(std::move(error), reason);
 }

@@ -24,6 +24,8 @@ inline constexpr std::string_view kQuota = "coracle.io/quota";
 inline constexpr std::string_view kDirectoryCreated = "coracle.io/directory-created";
 // Of a volume: no new Pod may use it. The value says why.
 inline constexpr std::string_view kVolumeLocked = "coracle.io/locked";
+// Of a Node: it reports when it has created a volume's directory. A leader of 0.2.0 reads this.
+inline constexpr std::string_view kReportsDirectories = "coracle.io/reports-directories";
 // Of a Node: the directory below which its local-path volumes lie.
 inline constexpr std::string_view kStorageDirectory = "coracle.io/storage-directory";
 

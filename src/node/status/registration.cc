@@ -171,6 +171,7 @@ void Registration::create_node() {
   for (const auto& [name, value] : node_labels(options_))
     meta.object("labels").set(name, std::string_view(value));
   meta.object("annotations").set(api::kStorageDirectory, options_.storage_directory());
+  meta.object("annotations").set(api::kReportsDirectories, "true");
   if (!options_.replication.empty())
     meta.object("annotations").set(api::kReplication, options_.replication);
   if (!options_.hardware_digest.empty())
@@ -202,6 +203,7 @@ bool Registration::patch_metadata(json::Node node) {
   };
   annotate(api::kStorageDirectory, options_.storage_directory());
   annotate(api::kHeartbeatAnnotation, heartbeat_seconds(options_));
+  annotate(api::kReportsDirectories, "true");
   annotate(api::kReplication, options_.replication);
   const std::string_view boot_id = sources_->machine.boot_id;
   if (has_fast_heartbeat_ == wants_fast_heartbeat_)
