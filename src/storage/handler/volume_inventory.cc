@@ -55,19 +55,13 @@ Result<std::string> describe_directory(port::Disk& disk, const std::string& path
   return json::write(answer);
 }
 
-class AnswerListener {
- public:
-  virtual void on_answered(const Result<std::string>& body) = 0;
-
- protected:
-  ~AnswerListener() = default;
-};
+using BodyCallback = Callback<const Result<std::string>&>;
 
 class InventoryJob : public node::StateJob {
  protected:
-  InventoryJob(const VolumeHost& host, AnswerListener& listener)
+  InventoryJob(const VolumeHost& host, BodyCallback on_body)
       : StateJob(host.node, host.kept),
-        listener_(listener) {}
+        on_body_(std::move(on_body)) {}
   virtual Result<std::string> answer() = 0;
   // As of a claim that is newer than a restored backup.
   bool is_orphaned_replica(const std::string& volume) {
@@ -78,17 +72,17 @@ class InventoryJob : public node::StateJob {
 
  private:
   void run() final { body_ = answer(); }
-  void done() final { listener_.on_answered(body_); }
+  void done() final { on_body_(body_); }
 
-  AnswerListener& listener_;
+  BodyCallback on_body_;
   Result<std::string> body_{std::string()};
 };
 
 // The IDs of records are hexadecimal, so they sort before the directories, which begin with "pvc-".
 class ListKeptJob final : public InventoryJob {
  public:
-  ListKeptJob(const VolumeHost& host, AnswerListener& listener, std::string after)
-      : InventoryJob(host, listener),
+  ListKeptJob(const VolumeHost& host, BodyCallback on_body, std::string after)
+      : InventoryJob(host, std::move(on_body)),
         after_(std::move(after)),
         clock_(host.kept.clock_reading()) {}
 
@@ -156,8 +150,8 @@ class ListKeptJob final : public InventoryJob {
 
 class DiscardJob final : public InventoryJob {
  public:
-  DiscardJob(const VolumeHost& host, AnswerListener& listener, std::string id)
-      : InventoryJob(host, listener),
+  DiscardJob(const VolumeHost& host, BodyCallback on_body, std::string id)
+      : InventoryJob(host, std::move(on_body)),
         id_(std::move(id)),
         new_id_(node::kept_id(host.node.ports.random.next())) {}
 
@@ -195,13 +189,15 @@ class DiscardJob final : public InventoryJob {
 
 // It has a queue of its own, because a disk or a share may hang. It outlives its response until
 // its job has ended, as a ClaimDirectory must.
-class VolumeInventory::Request final : public AnswerListener {
+class VolumeInventory::Request final {
  public:
   Request(VolumeInventory& owner, http::Response& own)
       : response(&own),
         queue(owner.host_.node.ports.queues.create("volume-list", port::Priority::kNormal)),
         directory(owner.host_, *queue, {this, &Request::on_directory_opened}),
         owner_(owner) {}
+
+  BodyCallback body_callback() { return {this, &Request::on_answered}; }
 
   http::Response* response;  // null once it is gone
   const std::unique_ptr<port::JobQueue> queue;
@@ -217,7 +213,7 @@ class VolumeInventory::Request final : public AnswerListener {
                   port::make_job(port::IfCancelled::kSkip, std::move(describe),
                                  [this](const Result<std::string>& body) { on_answered(body); }));
   }
-  void on_answered(const Result<std::string>& body) override {
+  void on_answered(const Result<std::string>& body) {
     if (http::Response* own = std::exchange(response, nullptr)) {
       if (body)
         own->answer(200, "application/json", *body);
@@ -251,14 +247,15 @@ Result<> VolumeInventory::describe(const std::string& volume, http::Response& re
 
 Result<> VolumeInventory::list_kept(std::string after, http::Response& response) {
   Request& request = *TRY(add(response));
-  request.queue->submit(request.job,
-                        std::make_unique<ListKeptJob>(host_, request, std::move(after)));
+  request.queue->submit(
+      request.job, std::make_unique<ListKeptJob>(host_, request.body_callback(), std::move(after)));
   return {};
 }
 
 Result<> VolumeInventory::discard(std::string id, http::Response& response) {
   Request& request = *TRY(add(response));
-  request.queue->submit(request.job, std::make_unique<DiscardJob>(host_, request, std::move(id)));
+  request.queue->submit(
+      request.job, std::make_unique<DiscardJob>(host_, request.body_callback(), std::move(id)));
   return {};
 }
 

@@ -69,7 +69,9 @@ std::unique_ptr<ByteSource> SharedBundle::open(port::Disk& disk, uint64_t offset
   return std::make_unique<BundleSource>(std::move(*file), std::min(offset, stat->size), in_use);
 }
 
-Result<bool> fetch_bundle_from_peers(BundleFile& file, PeerAccess& access, RoleListener& listener) {
+Result<bool> fetch_bundle_from_peers(BundleFile& file,
+                                     PeerAccess& access,
+                                     Callback<PullRole> on_role) {
   port::JobContext& worker = file.context().worker;
   std::vector<KnownPeer> peers;
   for (ImagePeer& peer : access.peers) {
@@ -80,7 +82,7 @@ Result<bool> fetch_bundle_from_peers(BundleFile& file, PeerAccess& access, RoleL
   const LayerIdentity layer{{}, kBundleLayer, {}};
   for (bool is_first = true;; is_first = false) {
     const PullStep step = election.next_step(peers, layer, 0);
-    listener.on_role(election.role());
+    on_role(election.role());
     if (step.type == PullStep::Type::kFromRegistry) return false;
     if (step.type == PullStep::Type::kFromPeer) {
       const Result<> copied = copy_bundle(client, peers[step.peer], file);

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "base/callback.h"
 #include "image/node/peer/election.h"
 #include "update/node/bundle_file.h"
 
@@ -24,15 +25,10 @@ struct SharedBundle {
   std::unique_ptr<ByteSource> open(port::Disk& disk, uint64_t offset);
 };
 
-class RoleListener {
- public:
-  virtual void on_role(PullRole role) = 0;  // Neighbours see it once this has returned.
-
- protected:
-  ~RoleListener() = default;
-};
-
-// False: this node is the one that downloads the bundle.
-Result<bool> fetch_bundle_from_peers(BundleFile& file, PeerAccess& access, RoleListener& listener);
+// False: this node is the one that downloads the bundle. Neighbours see a role once `on_role` has
+// returned.
+Result<bool> fetch_bundle_from_peers(BundleFile& file,
+                                     PeerAccess& access,
+                                     Callback<PullRole> on_role);
 
 }  // namespace coracle::node

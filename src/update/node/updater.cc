@@ -75,7 +75,7 @@ class Updater::Session final : port::Alarm {
 };
 
 // One step on the real device. It has copies of all that run() needs.
-class Updater::StepJob final : public port::Job, UpdateDevice, RoleListener {
+class Updater::StepJob final : public port::Job, UpdateDevice {
  public:
   explicit StepJob(Session& session)
       : Job(port::IfCancelled::kSkip),
@@ -136,7 +136,7 @@ class Updater::StepJob final : public port::Job, UpdateDevice, RoleListener {
     return std::string(text ? trim(*text) : "");
   }
 
-  void on_role(PullRole role) override {
+  void on_role(PullRole role) {
     call_on_loop([&] { session_.role_ = role; });
   }
 
@@ -156,7 +156,7 @@ class Updater::StepJob final : public port::Job, UpdateDevice, RoleListener {
     const ImportContext context{disk_, worker_, paths, space};
     BundleFile file(context, order_.attempt.digest);
     if (TRY(file.open())) return {};
-    if (TRY(fetch_bundle_from_peers(file, peers, *this))) return {};
+    if (TRY(fetch_bundle_from_peers(file, peers, {this, &StepJob::on_role}))) return {};
     return fetch_bundle_from_origin(file, order_.source, settings.access, now);
   }
 

@@ -166,17 +166,17 @@ void DnsForwarder::Attempt::on_closed(std::string_view) {
 DnsForwarder::DnsForwarder(const DnsPorts& ports,
                            std::string resolv_conf,
                            std::vector<std::string> own,
-                           DnsForwarderEvents& events)
+                           DnsAnswerCallback on_answer)
     : ports_(ports),
       resolv_conf_(std::move(resolv_conf)),
       own_(std::move(own)),
-      events_(events),
+      on_answer_(std::move(on_answer)),
       timer_(ports.clock.timer(*this)) {}
 
 DnsForwarder::DnsForwarder(const DnsPorts& ports,
                            const std::vector<port::Endpoint>& servers,
-                           DnsForwarderEvents& events)
-    : DnsForwarder(ports, {}, {}, events) {
+                           DnsAnswerCallback on_answer)
+    : DnsForwarder(ports, {}, {}, std::move(on_answer)) {
   for (const port::Endpoint& server : servers)
     servers_.push_back({server, false, {}});
 }
@@ -333,7 +333,7 @@ void DnsForwarder::finish(Flight& flight, std::string_view message) {
   if (found == flights_.end()) return;
   const std::unique_ptr<Flight> kept = std::move(*found);
   flights_.erase(found);
-  events_.on_forwarded(kept->token, message);
+  on_answer_(kept->token, message);
 }
 
 void DnsForwarder::arm() {

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "base/callback.h"
 #include "budget/budget.h"
 #include "network/node/dns/dns_message.h"
 #include "port/clock.h"
@@ -31,14 +32,8 @@ struct DnsPorts {
   port::JobQueues& queues;
 };
 
-class DnsForwarderEvents {
- public:
-  // Empty: no server answered. Never from inside ask().
-  virtual void on_forwarded(uint64_t token, std::string_view message) = 0;
-
- protected:
-  ~DnsForwarderEvents() = default;
-};
+// Gets the token and the message, which is empty if no server has answered. Never called by ask().
+using DnsAnswerCallback = Callback<uint64_t, std::string_view>;
 
 class DnsForwarder final : port::Alarm {
  public:
@@ -46,11 +41,11 @@ class DnsForwarder final : port::Alarm {
   DnsForwarder(const DnsPorts& ports,
                std::string resolv_conf,
                std::vector<std::string> own,
-               DnsForwarderEvents& events);
+               DnsAnswerCallback on_answer);
   // Of a stub domain.
   DnsForwarder(const DnsPorts& ports,
                const std::vector<port::Endpoint>& servers,
-               DnsForwarderEvents& events);
+               DnsAnswerCallback on_answer);
   ~DnsForwarder();
   DnsForwarder(const DnsForwarder&) = delete;
   DnsForwarder& operator=(const DnsForwarder&) = delete;
@@ -97,7 +92,7 @@ class DnsForwarder final : port::Alarm {
   std::string file_problem_;  // as last logged
   std::vector<std::string> own_;
   std::vector<std::string> search_domains_;
-  DnsForwarderEvents& events_;
+  DnsAnswerCallback on_answer_;
   std::vector<Upstream> servers_;
   std::optional<Mono> servers_read_;
   std::vector<std::unique_ptr<Flight>> flights_;

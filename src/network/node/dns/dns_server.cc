@@ -88,12 +88,12 @@ DnsServer::DnsServer(api::Client& client,
       forwarder_(ports,
                  options_.resolv_conf,
                  {options_.zone.dns_address.text(), options_.gateway.text()},
-                 *this),
+                 {this, &DnsServer::on_forwarded}),
       retry_(ports.clock.timer(*this)),
       idle_(ports.clock.timer(*this)) {
-  DnsForwarderEvents& events = *this;
   for (const DnsStub& stub : options_.stubs)
-    stub_forwarders_.push_back(std::make_unique<DnsForwarder>(ports, stub.servers, events));
+    stub_forwarders_.push_back(std::make_unique<DnsForwarder>(
+        ports, stub.servers, DnsAnswerCallback{this, &DnsServer::on_forwarded}));
 }
 
 DnsServer::~DnsServer() = default;

@@ -26,7 +26,7 @@ struct DnsServerOptions {
   std::vector<DnsStub> stubs = {};
 };
 
-class DnsServer final : port::DatagramEvents, port::Acceptor, port::Alarm, DnsForwarderEvents {
+class DnsServer final : port::DatagramEvents, port::Acceptor, port::Alarm {
  public:
   DnsServer(api::Client& client,
             const SliceIndex& slices,
@@ -55,7 +55,7 @@ class DnsServer final : port::DatagramEvents, port::Acceptor, port::Alarm, DnsFo
   void on_datagram(std::string_view bytes, const port::Endpoint& from) override;
   void on_accept(std::unique_ptr<port::Stream> stream) override;
   void on_alarm(port::Timer& timer) override;
-  void on_forwarded(uint64_t token, std::string_view message) override;
+  void on_forwarded(uint64_t token, std::string_view message);
   Result<> listen();
   bool is_served(const port::Endpoint& from) const;
   void take(const Asker& asker, std::string_view bytes);
