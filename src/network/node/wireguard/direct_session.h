@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/backoff.h"
 #include "network/node/wireguard/device_plan.h"
 
 namespace coracle::node {
