@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/backoff.h"
 #include "network/node/wireguard/device_plan.h"
 
 namespace coracle::node {
