@@ -106,16 +106,18 @@ def names_of_headers(room):
 
 
 def write_unit(path, files):
-    """One file that includes copies of many. A copy has a name of its own for what another file of its room, or a header of its room or of base, calls something else; a member is never meant. Headers come first, and lines keep their numbers."""
-    headers, lines, known = {}, [], {}
+    """One file that includes copies of many. A copy has a name of its own for what another file of its namespace, or a header of its room or of base, calls something else; a member is never meant. Headers come first, and lines keep their numbers."""
+    headers, lines, known, private = {}, [], {}, {}
     for i, source in enumerate(files):
         text = open(source, encoding="utf-8").read()
         unconditional = re.sub(r"^#if.*?^#endif", "", text, flags=re.M | re.S)
         headers.update(dict.fromkeys(re.findall(r"^#\s*include\s+[<\"].*[>\"]", unconditional, re.M)))
         room = "/".join(source.split("/")[:2])
         names = private_names(text)
-        taken = known.setdefault(room, names_of_headers(room) | names_of_headers("src/base"))
-        for name in sorted(names & taken):
+        if room not in known:
+            known[room] = names_of_headers(room) | names_of_headers("src/base")
+        taken = private.setdefault("".join(re.findall(r"^namespace ([\w:]+) \{", text, re.M)[:1]), set())
+        for name in sorted(names & (taken | known[room])):
             text = re.sub(r"(?<![.>:/\w\"])" + name + r"\b", name + (f"{i}" if name[0] == "k" else f"_{i}" if name[0].islower() else f"{i}"), text)
             text = text.replace(f"{name}{i}::{name}(", f"{name}{i}::{name}{i}(")  # a constructor
         taken |= names
