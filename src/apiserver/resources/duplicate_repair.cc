@@ -59,7 +59,7 @@ void DuplicateRepair::on_alarm(port::Timer&) {
   if (!confirmation_.is_pending()) on_confirmed({});
 }
 
-void DuplicateRepair::on_confirmed(Result<> outcome) {
+void DuplicateRepair::on_confirmed(const Result<>& outcome) {
   if (!outcome) return start();
   writes_.clear();
   const std::vector<Finding> findings = find();

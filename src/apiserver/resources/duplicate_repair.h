@@ -31,7 +31,7 @@ class DuplicateRepair final : port::Alarm {
   };
 
   void on_alarm(port::Timer& timer) override;
-  void on_confirmed(Result<> outcome);
+  void on_confirmed(const Result<>& outcome);
   std::vector<Finding> find() const;
   void find_ranges(std::vector<Finding>& findings) const;
   Result<std::string> patch_for(const Finding& finding);

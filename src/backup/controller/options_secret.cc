@@ -42,7 +42,7 @@ void OptionsSecret::write() {
     writer_.submit(std::move(call), {this, &OptionsSecret::on_answer});
 }
 
-void OptionsSecret::on_answer(Result<api::ObjectRef> answer) {
+void OptionsSecret::on_answer(const Result<api::ObjectRef>& answer) {
   if (!answer) removes_others_ = was_leader_;
 }
 

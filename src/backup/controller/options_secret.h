@@ -20,7 +20,7 @@ class OptionsSecret final {
 
  private:
   void write();
-  void on_answer(Result<api::ObjectRef> answer);
+  void on_answer(const Result<api::ObjectRef>& answer);
 
   const api::State& state_;
   api::Client& client_;

@@ -300,7 +300,7 @@ void BackupDesk::start_next() {
 }
 
 // The keys are read on the queue that saves them, so the backup has all files of one moment.
-void BackupDesk::on_confirmed(Result<> outcome) {
+void BackupDesk::on_confirmed(const Result<>& outcome) {
   const auto read = [&disk = disk_, config = parts_->config] {
     return cluster::read_cluster_files(disk, config);
   };

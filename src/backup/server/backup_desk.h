@@ -56,7 +56,7 @@ class BackupDesk final : port::Alarm {
   struct Run;
   class WriteJob;
   void on_alarm(port::Timer& timer) override;
-  void on_confirmed(Result<> outcome);
+  void on_confirmed(const Result<>& outcome);
   void on_change(const api::Change& change);
   void follow_settings();
   void enqueue(Request request);

@@ -73,7 +73,7 @@ class LeaderSide final : port::TurnEnd, port::Alarm, controllers::Signer {
   void publish_servers();
   const ServerRecord& record_of(const store::Member& member);
   void hand_over_if_unsuited();
-  void on_membership(Result<>) {}
+  void on_membership(const Result<>&) {}
   bool holds_lease(std::string_view name) const;
   void publish_leases();
   void publish_leader(std::string_view name);

@@ -20,7 +20,7 @@ class LeadershipTransfer final : port::Alarm {
   LeadershipTransfer& operator=(const LeadershipTransfer&) = delete;
 
  private:
-  void on_membership(Result<>) { inputs_.post(Input::kLeadershipReleased); }
+  void on_membership(const Result<>&) { inputs_.post(Input::kLeadershipReleased); }
   void on_alarm(port::Timer&) override { inputs_.post(Input::kLeadershipReleased); }
 
   store::Membership& membership_;

@@ -172,7 +172,7 @@ void PeerSide::tell_addresses() {
   }
 }
 
-void PeerSide::on_membership(Result<> outcome) {
+void PeerSide::on_membership(const Result<>& outcome) {
   telling_ = false;
   if (!outcome) timer_->arm(machine_.clock().now() + kTellAgain);
 }

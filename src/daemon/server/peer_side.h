@@ -58,7 +58,7 @@ class PeerSide final : public cluster::ClockReportSender,
   }
 
  private:
-  void on_membership(Result<> outcome);
+  void on_membership(const Result<>& outcome);
   void on_connected() override { time_.on_connected(); }
   void on_clock_report(raft::NodeId member, std::string_view report) override {
     time_.on_report(member, report);

@@ -33,7 +33,7 @@ class StateConfirmation final : port::Alarm {
   }
 
  private:
-  void on_confirmed(Result<> outcome) {
+  void on_confirmed(const Result<>& outcome) {
     if (!outcome) return;
     confirmed_ = true;
     timer_->disarm();

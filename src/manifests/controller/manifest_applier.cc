@@ -134,7 +134,7 @@ void ManifestApplier::take_scan(ManifestScan scan) {
 // --- A pass
 
 // Removals are registered last, so that an object which moved to another file is never unclaimed.
-void ManifestApplier::on_confirmed(Result<> outcome) {
+void ManifestApplier::on_confirmed(const Result<>& outcome) {
   if (!outcome || servers().self.empty()) {
     has_failed_ = true;
     backoff_.set_delay(std::min(backoff_.delay(), kManifestRetryWithoutQuorum));

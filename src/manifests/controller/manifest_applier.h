@@ -69,7 +69,7 @@ class ManifestApplier final : port::FileEvents, port::Alarm {
   void on_standing();
   void on_change(const api::Change& change);
   void on_alarm(port::Timer& timer) override;
-  void on_confirmed(Result<> outcome);
+  void on_confirmed(const Result<>& outcome);
   void on_answer(Result<api::ObjectRef> answer);
 
   void wake();
