@@ -169,7 +169,7 @@ void SimulatedAgent::renew_lease() {
   });
 }
 
-void SimulatedAgent::on_answer(uint64_t step, Result<api::ObjectRef> answer) {
+void SimulatedAgent::on_answer(uint64_t step, const Result<api::ObjectRef>& answer) {
   const Mono now = machine_.clock().now();
   if (!answer) (step == kLease ? is_renewal_due_ : is_status_due_) = true;
   if (step == kLease)

@@ -54,7 +54,7 @@ class SimulatedAgent final : port::Alarm, client::RemoteListener {
   void on_complete() override;
   void on_connection(bool is_up) override;
   void on_servers(const std::vector<port::Endpoint>&) override {}
-  void on_answer(uint64_t step, Result<api::ObjectRef> answer);
+  void on_answer(uint64_t step, const Result<api::ObjectRef>& answer);
   void on_alarm(port::Timer& timer) override;
   void on_change(const api::Change& change);
   void check_mark();

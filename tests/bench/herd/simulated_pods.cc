@@ -30,7 +30,7 @@ void SimulatedPods::on_change(const api::Change& change) {
   if (matters && !timer_->armed()) timer_->arm(clock_.now() + kStepTime);
 }
 
-void SimulatedPods::on_answer(Result<api::ObjectRef> answer) {
+void SimulatedPods::on_answer(const Result<api::ObjectRef>& answer) {
   --pending_;
   timer_->arm(clock_.now() + (answer ? kStepTime : seconds(1)));
 }

@@ -17,7 +17,7 @@ class SimulatedPods final : port::Alarm {
 
  private:
   void on_change(const api::Change& change);
-  void on_answer(Result<api::ObjectRef> answer);
+  void on_answer(const Result<api::ObjectRef>& answer);
   void on_alarm(port::Timer&) override;
   void sync(const api::Object& object, json::Node node);
   std::string status_patch(json::Node pod, json::Node node, bool is_running);

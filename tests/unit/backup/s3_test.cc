@@ -3,6 +3,7 @@
 
 #include "backup/api/s3_options.h"
 #include "backup/s3/responses.h"
+#include "base/bytes.h"
 #include "base/search.h"
 #include "port/sim/world.h"
 

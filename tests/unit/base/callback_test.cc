@@ -28,7 +28,7 @@ TEST(Callback, StaysTiedToItsHandleWhenBothMove) {
   int calls = 0;
   std::vector<Callback<>> callbacks;
   std::vector<Handle> handles;
-  for (int i = 0; i < 100; ++i)
+  while (handles.size() < 100)  // Both vectors grow, and so move their elements.
     handles.push_back(callbacks.emplace_back([&calls] { ++calls; }).handle());
   handles.erase(handles.begin(), handles.begin() + 30);
   for (Callback<>& callback : callbacks)

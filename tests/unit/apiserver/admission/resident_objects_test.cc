@@ -129,7 +129,7 @@ TEST_F(ResidentObjectsTest, AnObjectThatIsBeingDeletedGrowsOnlyIntoAReserve) {
 
 TEST_F(ResidentObjectsTest, AControllerChangesALittleEvenBeyondTheReserve) {
   struct Outcome final {
-    void on_answer(Result<api::ObjectRef> answer) { is_accepted = bool{answer}; }
+    void on_answer(const Result<api::ObjectRef>& answer) { is_accepted = bool{answer}; }
     bool is_accepted = false;
     Callback<Result<api::ObjectRef>> callback() { return {this, &Outcome::on_answer}; }
     Handle handle;

@@ -27,7 +27,7 @@ std::string template_with(std::string_view volumes) {
 // As a controller, and so as an earlier release did for any client.
 void store_template(Bench& bench, std::string_view volumes) {
   struct Receiver {
-    void on_answer(Result<api::ObjectRef> answer) { is_stored = answer.has_value(); }
+    void on_answer(const Result<api::ObjectRef>& answer) { is_stored = answer.has_value(); }
     bool is_stored = false;
     Callback<Result<api::ObjectRef>> callback() { return {this, &Receiver::on_answer}; }
     Handle handle;
