@@ -147,9 +147,9 @@ void SimulatedAgent::sync_node() {
     return;
   }
   is_node_pending_ = true;
-  calls_ += client_.submit(std::move(call), [this, token = kNode](Result<api::ObjectRef> answer) {
-    on_answer(token, std::move(answer));
-  });
+  calls_ += client_.submit(
+      std::move(call),
+      [this, token = kNode](const Result<api::ObjectRef>& answer) { on_answer(token, answer); });
 }
 
 void SimulatedAgent::renew_lease() {
@@ -164,9 +164,9 @@ void SimulatedAgent::renew_lease() {
               name_, R"("},"spec":{"leaseDurationSeconds":3600,"holderIdentity":")", name_,
               R"(","renewTime":")", rfc3339_micro(machine_.clock().wall()), "\"}}"});
   }
-  calls_ += client_.submit(std::move(call), [this, token = kLease](Result<api::ObjectRef> answer) {
-    on_answer(token, std::move(answer));
-  });
+  calls_ += client_.submit(
+      std::move(call),
+      [this, token = kLease](const Result<api::ObjectRef>& answer) { on_answer(token, answer); });
 }
 
 void SimulatedAgent::on_answer(uint64_t step, const Result<api::ObjectRef>& answer) {
