@@ -56,8 +56,7 @@ void Writer::back_off() {
 }
 
 void Writer::submit(Call call, AnswerCallback done) {
-  const size_t target = target_of(call);
-  if (is_reconciling_ && std::exchange(written_, target) == target) needs_back_off_ = true;
+  if (is_reconciling_) written_ += target_of(call);
   paused_until_ = {};
   calls_ += client_.submit(std::move(call),
                            [this, done = std::move(done)](Result<ObjectRef> answer) mutable {
@@ -82,7 +81,7 @@ void Writer::note_answer(const Result<ObjectRef>& answer) {
     error_log_.log(clock_.now(), failure_message_, answer.error());
   failure_ = code;
   needs_back_off_ = true;
-  written_.reset();
+  written_ = 0;
 }
 
 void Writer::continue_after_answers() {
@@ -99,10 +98,11 @@ void Writer::on_alarm(port::Timer&) {
 }
 
 void Writer::reconcile() {
+  const size_t written_before = std::exchange(written_, 0);
   is_reconciling_ = true;
   reconcile_();
   is_reconciling_ = false;
-  if (!is_writing()) written_.reset();
+  if (is_writing() && written_ != 0 && written_ == written_before) needs_back_off_ = true;
 }
 
 }  // namespace coracle::api

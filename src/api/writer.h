@@ -63,7 +63,7 @@ class Writer final : port::Alarm {
   Mono due_;  // while the timer is armed
   Mono paused_until_;
   std::optional<Code> failure_;
-  std::optional<size_t> written_;  // a hash of the target that the last pass has written
+  size_t written_ = 0;  // the sum of the hashes of the targets that the last pass has written
   bool is_reconciling_ = false;
   bool needs_back_off_ = false;
   RetryErrorLog error_log_;

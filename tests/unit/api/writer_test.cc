@@ -28,6 +28,10 @@ struct WriterTest : ::testing::Test, Client {
     call.key = {&kNode, {}, is_one_object ? "gw1" : std::to_string(missing)};
     writer->submit(std::move(call),
                    [this](const Result<ObjectRef>& answer) { missing -= answer ? 1 : 0; });
+    if (!has_second_object) return;
+    Call second;
+    second.key = {&kNode, {}, "gw2"};
+    writer->submit(std::move(second));
   }
   void answer(Result<ObjectRef> result) {
     ASSERT_TRUE(world.run_until([this] { return !waiting.empty(); }, minutes(1)));
@@ -49,6 +53,7 @@ struct WriterTest : ::testing::Test, Client {
   int missing = 1;
   int passes = 0;
   bool is_one_object = false;
+  bool has_second_object = false;
   std::optional<Writer> writer;
 };
 
@@ -70,6 +75,14 @@ TEST_F(WriterTest, BacksOffWhenASuccessfulWriteHasNoEffect) {
   for (int i = 0; i < 4; ++i)
     answer(ObjectRef());
   EXPECT_EQ(sent_at_ms, (std::vector<int64_t>{0, 0, 100, 300}));
+}
+
+TEST_F(WriterTest, BacksOffWhenSeveralSuccessfulWritesHaveNoEffect) {
+  is_one_object = has_second_object = true;
+  missing = 3;
+  for (int i = 0; i < 6; ++i)
+    answer(ObjectRef());
+  EXPECT_EQ(sent_at_ms, (std::vector<int64_t>{0, 0, 0, 0, 100, 100}));
 }
 
 TEST_F(WriterTest, ASuccessOfOtherWorkResetsTheBackOff) {
