@@ -34,19 +34,16 @@ QuarantineReport::QuarantineReport(api::Client& client,
       clock_(clock),
       node_(node),
       started_(clock.now()),
-      events_(client, clock, random, {"coracle", node}),
-      timer_(clock.timer(*this)) {
+      events_(client, clock, random, {"coracle", node}) {
   subscription_ += client_.subscribe({this, &QuarantineReport::on_change});
-  timer_->arm(clock_.now());
+  writer_.schedule();
 }
 
 void QuarantineReport::on_change(const api::Change& change) {
-  if (std::ranges::count(uids_, change.after->uid()) == 0) return;
-  repeat_.reset();
-  timer_->arm(clock_.now());
+  if (std::ranges::count(uids_, change.after->uid()) > 0) writer_.continue_after({});
 }
 
-void QuarantineReport::on_alarm(port::Timer&) {
+void QuarantineReport::report() {
   if (clock_.now() - started_ >= kSingleDeathLife) api::forget_single_deaths();
   uids_.clear();
   for (const auto& [object, components] : api::quarantined_objects(client_.state())) {
@@ -60,7 +57,7 @@ void QuarantineReport::on_alarm(port::Timer&) {
       delete_pod(*object);
   }
   quarantined.set({}, uids_.size());
-  if (api::has_quarantine_records()) timer_->arm(clock_.now() + repeat_.next());
+  if (api::has_quarantine_records() && !writer_.is_writing()) writer_.back_off();
 }
 
 // The node stops the containers of a Pod that has left the API, without reading the Pod.
@@ -70,7 +67,7 @@ void QuarantineReport::delete_pod(const api::Object& pod) {
   call.key = {&api::kPod, std::string(pod.ns()), std::string(pod.name())};
   call.expected_uid = pod.uid();
   call.grace_seconds = 0;
-  calls_ += client_.submit(std::move(call), api::ignore_answer);
+  writer_.submit(std::move(call));
 }
 
 }  // namespace coracle::cluster

@@ -8,11 +8,11 @@
 
 #include "api/client.h"
 #include "api/event_recorder.h"
-#include "base/backoff.h"
+#include "api/writer.h"
 
 namespace coracle::cluster {
 
-class QuarantineReport final : port::Alarm {
+class QuarantineReport final {
  public:
   // Null if there is nothing to report. The state of `client` must be complete.
   static std::unique_ptr<QuarantineReport> start(api::Client& client,
@@ -28,7 +28,7 @@ class QuarantineReport final : port::Alarm {
 
  private:
   void on_change(const api::Change& change);
-  void on_alarm(port::Timer&) override;
+  void report();
   void delete_pod(const api::Object& pod);
 
   api::Client& client_;
@@ -36,11 +36,10 @@ class QuarantineReport final : port::Alarm {
   const std::string node_;
   const Mono started_;
   api::EventRecorder events_;
-  std::unique_ptr<port::Timer> timer_;
   // The first Events may find no leader, and each expires after an hour.
-  Backoff repeat_{seconds(2), minutes(30)};
+  api::Writer writer_{
+      client_, clock_, {{seconds(2), minutes(30)}}, {this, &QuarantineReport::report}};
   std::vector<std::string> uids_;  // of the objects that were reported last
-  Handle calls_;
   Handle subscription_;
 };
 

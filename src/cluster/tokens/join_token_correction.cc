@@ -14,17 +14,12 @@ void JoinTokenCorrection::on_date_learned(Wall now, Duration step) {
   if (step.ns <= 0) return;
   estimate_ = now + step * -1;
   step_ = step;
-  backoff_.reset();
-  on_alarm(*timer_);
-}
-
-// It looks again for a minute. A write may fail, and a leader that has not learned the date yet
-// takes a corrected token for one from the future, and moves it back.
-void JoinTokenCorrection::on_alarm(port::Timer&) {
+  watch_until_ = clock_.now() + minutes(1);
   correct();
-  if (backoff_.next() < minutes(1)) timer_->arm(clock_.now() + backoff_.delay());
 }
 
+// It looks again for a minute, because a leader that has not learned the date yet takes a
+// corrected token for one from the future, and moves it back.
 void JoinTokenCorrection::correct() {
   for (const api::ObjectRef& secret : list_token_secrets(client_.state())) {
     json::Tree tree;
@@ -40,8 +35,9 @@ void JoinTokenCorrection::correct() {
     call.key = {&api::kSecret, std::string(kTokenNamespace), std::string(secret->name())};
     call.body = json::write(patch.root());
     call.expected_version = secret->version();
-    calls_ += client_.submit(std::move(call), api::ignore_answer);
+    writer_.submit(std::move(call));
   }
+  if (!writer_.is_writing() && clock_.now() < watch_until_) writer_.back_off();
 }
 
 }  // namespace coracle::cluster

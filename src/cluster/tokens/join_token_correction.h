@@ -4,21 +4,19 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 
 #include "api/client.h"
-#include "base/backoff.h"
+#include "api/writer.h"
 #include "base/time.h"
 #include "port/clock.h"
 
 namespace coracle::cluster {
 
-class JoinTokenCorrection final : port::Alarm {
+class JoinTokenCorrection final {
  public:
   JoinTokenCorrection(api::Client& client, port::Clock& clock)
       : client_(client),
         clock_(clock),
-        timer_(clock.timer(*this)),
         since_version_(client.state().version()) {}
   JoinTokenCorrection(const JoinTokenCorrection&) = delete;
   JoinTokenCorrection& operator=(const JoinTokenCorrection&) = delete;
@@ -27,17 +25,16 @@ class JoinTokenCorrection final : port::Alarm {
   void on_date_learned(Wall now, Duration step);
 
  private:
-  void on_alarm(port::Timer&) override;
   void correct();
 
   api::Client& client_;
   port::Clock& clock_;
-  std::unique_ptr<port::Timer> timer_;
-  Backoff backoff_{seconds(1), minutes(2)};
+  Mono watch_until_;
   Wall estimate_;  // at the step
   Duration step_;
   const uint64_t since_version_;  // older tokens may have expired while the servers were off
-  Handle calls_;
+  api::Writer writer_{
+      client_, clock_, {{seconds(1), minutes(2)}}, {this, &JoinTokenCorrection::correct}};
 };
 
 }  // namespace coracle::cluster

@@ -27,7 +27,10 @@ NodeProblemReport::NodeProblemReport(Platform& machine, const cluster::AgentIden
       client_({machine.clock(), machine.network(), machine.random(), machine.disk(),
                machine.queues().queue(port::QueueName::kNodeState)},
               without_cache(identity)),
-      timer_(machine.clock().timer(*this)) {}
+      writer_(client_,
+              machine.clock(),
+              {{kReportProblemEvery, kReportProblemEvery}},
+              {this, &NodeProblemReport::report}) {}
 
 Result<> NodeProblemReport::start(const cluster::AgentIdentity& identity) {
   http::TlsClientOptions tls = cluster::api_server_tls(identity.authority_pem, identity.own);
@@ -45,18 +48,19 @@ bool NodeProblemReport::is_stored() const {
   return ready["status"].string() == "False" && ready["reason"].string() == problem_.reason;
 }
 
-void NodeProblemReport::on_alarm(port::Timer&) {
-  timer_->arm(machine_.clock().now() + kReportProblemEvery);
+void NodeProblemReport::report() {
   const api::ObjectRef node = client_.state().get(api::kNode, {}, node_name_);
-  if (!node || calls_.is_pending()) return;
+  if (!node) return writer_.back_off();
   json::Tree tree;
   const json::Node lease = tree.make_object();
   lease.object("spec").set("holderIdentity", node_name_);
   api::Call call;
+  call.verb = api::CallVerb::kMergePatch;
   call.key = {&api::kLease, "kube-node-lease", node_name_};
   call.body = json::write(lease);
-  submit(std::move(call));
+  writer_.submit(std::move(call));
   if (!is_stored()) patch_condition(*node);
+  writer_.pause(kReportProblemEvery);
 }
 
 void NodeProblemReport::patch_condition(const api::Object& node) {
@@ -67,17 +71,12 @@ void NodeProblemReport::patch_condition(const api::Object& node) {
   json::Tree patch;
   patch.make_object().object("status").set("conditions", status["conditions"]);
   api::Call call;
+  call.verb = api::CallVerb::kMergePatch;
   call.key = {&api::kNode, {}, node_name_};
   call.subresource = api::Subresource::kStatus;
   call.body = json::write(patch.root());
   call.expected_version = node.version();
-  submit(std::move(call));
-}
-
-void NodeProblemReport::submit(api::Call call) {
-  call.verb = api::CallVerb::kMergePatch;
-
-  calls_ += client_.submit(std::move(call), api::ignore_answer);
+  writer_.submit(std::move(call));
 }
 
 }  // namespace coracle::daemon

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "api/writer.h"
 #include "client/remote_client.h"
 #include "cluster/agent_identity.h"
 #include "daemon/platform.h"
@@ -14,7 +15,7 @@
 
 namespace coracle::daemon {
 
-class NodeProblemReport final : client::RemoteListener, port::Alarm {
+class NodeProblemReport final : client::RemoteListener {
  public:
   NodeProblemReport(Platform& machine, const cluster::AgentIdentity& identity);
   NodeProblemReport(const NodeProblemReport&) = delete;
@@ -26,19 +27,17 @@ class NodeProblemReport final : client::RemoteListener, port::Alarm {
   bool is_stored() const;
 
  private:
-  void on_complete() override { timer_->arm(machine_.clock().now()); }
+  void on_complete() override { writer_.schedule_now(); }
   void on_connection(bool) override {}
   void on_servers(const std::vector<port::Endpoint>&) override {}
-  void on_alarm(port::Timer& timer) override;
+  void report();
   void patch_condition(const api::Object& node);
-  void submit(api::Call call);
 
   Platform& machine_;
   const std::string node_name_;
   node::NodeProblem problem_;
   client::RemoteClient client_;
-  std::unique_ptr<port::Timer> timer_;
-  Handle calls_;
+  api::Writer writer_;
 };
 
 }  // namespace coracle::daemon

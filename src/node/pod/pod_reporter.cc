@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/pod/pod_reporter.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "api/network/attachments.h"
@@ -12,9 +11,6 @@
 namespace coracle::node {
 
 namespace {
-
-constexpr uint64_t kStatusCall = 1;
-constexpr uint64_t kDeleteCall = 2;
 
 // Each container's start changes the status, and each write costs the size of the whole Pod. A Pod
 // with many containers therefore pauses between its writes, so that their number does not grow too.
@@ -49,7 +45,7 @@ void PodReporter::write_status(json::Node pod, Mono not_before) {
     if (!std::exchange(record_.final_stored, true)) context_.schedule();
     return;
   }
-  if (status_pending_) return;
+  if (writer_.is_writing()) return;
   if (context_.now() < status_paused_until_ && record_.phase < Phase::kStopping)
     return context_.wake(status_paused_until_);
   std::string patch = wanted_patch({pod, record_, node_.ports.clock.wall(), node_.node_ip});
@@ -66,8 +62,8 @@ void PodReporter::write_status(json::Node pod, Mono not_before) {
     if (record_.final_stored && !was_final) context_.schedule();
     return;
   }
-  const Mono earliest = std::max(not_before, call_not_before_);
-  if (context_.now() < earliest) return context_.wake(earliest);
+  if (writer_.is_paused()) return;
+  if (context_.now() < not_before) return context_.wake(not_before);
   api::Call call;
   call.verb = api::CallVerb::kMergePatch;
   call.subresource = api::Subresource::kStatus;
@@ -76,57 +72,46 @@ void PodReporter::write_status(json::Node pod, Mono not_before) {
   call.expected_uid = record_.uid;
   call.expected_version = context_.object->version();
   sent_patch_ = std::move(patch);
-  status_pending_ = true;
   status_paused_until_ = context_.now() + status_pause(record_);
-  calls_ += node_.client.submit(std::move(call), [this](Result<api::ObjectRef> answer) {
-    on_answer(kStatusCall, std::move(answer));
-  });
+  writer_.submit(std::move(call), {this, &PodReporter::on_status_answer});
 }
 
 void PodReporter::delete_object() {
-  if (delete_pending_ || delete_done_) return;
-  if (context_.now() < call_not_before_) return context_.wake(call_not_before_);
+  if (writer_.is_busy() || delete_done_) return;
   api::Call call;
   call.verb = api::CallVerb::kDelete;
   call.key = {&api::kPod, record_.ns, record_.name};
   call.expected_uid = record_.uid;
   call.grace_seconds = 0;
-  delete_pending_ = true;
-  calls_ += node_.client.submit(std::move(call), [this](Result<api::ObjectRef> answer) {
-    on_answer(kDeleteCall, std::move(answer));
+  writer_.submit(std::move(call), [this](const Result<api::ObjectRef>& answer) {
+    delete_done_ = answer.has_value();
+    note_answer(answer);
   });
 }
 
-void PodReporter::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
-  const bool is_status = token == kStatusCall;
-  (is_status ? status_pending_ : delete_pending_) = false;
-  context_.schedule();
+void PodReporter::on_status_answer(const Result<api::ObjectRef>& answer) {
+  note_answer(answer);
   if (answer) {
-    call_backoff_.reset();
-    logged_failure_.reset();
-    if (is_status) {
-      done_patch_ = std::exchange(sent_patch_, {});
-      done_version_ = *answer ? (*answer)->version() : 0;
-    } else {
-      delete_done_ = true;
-    }
-    return;
-  }
-  const Code code = answer.error().code;
-  if (code == Code::kNotFound) {
-    record_.gone = true;
+    done_patch_ = std::exchange(sent_patch_, {});
+    done_version_ = *answer ? (*answer)->version() : 0;
     return;
   }
   // A policy, or the limit on the size of annotations, must not hold back the status.
-  if (is_status && sends_networks_ &&
-      (code == Code::kInvalid || code == Code::kForbidden || code == Code::kBadRequest ||
-       code == Code::kTooLarge)) {
+  const Code code = answer.error().code;
+  if (sends_networks_ && (code == Code::kInvalid || code == Code::kForbidden ||
+                          code == Code::kBadRequest || code == Code::kTooLarge)) {
     networks_not_before_ = context_.now() + minutes(10);
     context_.warn("FailedNetworkStatus", shorten_message(answer.error().message));
   }
-  if (code == Code::kConflict && is_status)
-    call_backoff_.reset();  // the change that beat us comes by the feed
-  call_not_before_ = context_.now() + call_backoff_.next();
+}
+
+void PodReporter::note_answer(const Result<api::ObjectRef>& answer) {
+  if (answer) return logged_failure_.reset();
+  const Code code = answer.error().code;
+  if (code == Code::kNotFound) {
+    record_.gone = true;
+    return context_.schedule();
+  }
   if (code == Code::kConflict || std::exchange(logged_failure_, code) == code) return;
   log_api_error("node: API request for a pod failed", answer.error(),
                 {kv("pod", record_.ns + "/" + record_.name)});

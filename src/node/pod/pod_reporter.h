@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "api/client.h"
+#include "api/writer.h"
 #include "node/pod/pod_context.h"
 #include "node/pod/pod_interfaces.h"
 
@@ -20,28 +20,28 @@ class PodReporter final {
 
   void write_status(json::Node pod, Mono not_before);  // if it differs from the stored one
   void delete_object();
-  bool is_writing() const { return status_pending_ || delete_pending_; }
+  bool is_writing() const { return writer_.is_writing(); }
 
  private:
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
+  void on_status_answer(const Result<api::ObjectRef>& answer);
+  void note_answer(const Result<api::ObjectRef>& answer);
 
   PodContext& context_;
   const PodInterfaces& interfaces_;
   NodeContext& node_ = context_.node;
   PodRecord& record_ = context_.record;
-  bool status_pending_ = false;
   bool sends_networks_ = false;  // The last patch has the annotation network-status.
   Mono networks_not_before_;     // after the API has refused that
-  bool delete_pending_ = false;
-  bool delete_done_ = false;  // Finalizers may keep the object all the same.
+  bool delete_done_ = false;     // Finalizers may keep the object all the same.
   Mono status_paused_until_;
-  Mono call_not_before_;                // after a refused call
   std::optional<Code> logged_failure_;  // since the last call that succeeded
-  Backoff call_backoff_{milliseconds(100), seconds(30)};
-  std::string sent_patch_;  // the last one
+  std::string sent_patch_;              // the last one
   std::string done_patch_;  // the last one that was accepted, and the version that it made
   uint64_t done_version_ = 0;
-  Handle calls_;
+  api::Writer writer_{node_.client,
+                      node_.ports.clock,
+                      {{milliseconds(100), seconds(30)}},
+                      {&context_, &PodContext::schedule}};
 };
 
 }  // namespace coracle::node

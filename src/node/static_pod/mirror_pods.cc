@@ -12,6 +12,7 @@ namespace coracle::node {
 
 namespace {
 
+constexpr Duration kMirrorRetryMax = seconds(10);
 constexpr Duration kMirrorRetryRefused = minutes(5);
 
 std::string mirror_body(json::Node pod, const api::Object& node) {
@@ -64,43 +65,36 @@ MirrorPods::MirrorPods(api::Client& client,
     : client_(client),
       clock_(clock),
       node_name_(std::move(node_name)),
-      source_(source),
-      timer_(clock.timer(*this)) {}
+      source_(source) {}
+
+MirrorPods::Entry::Entry(MirrorPods& owner, const PodName& name)
+    : writer(owner.client_, owner.clock_, {{milliseconds(100), kMirrorRetryMax}}, [&owner, name] {
+        owner.reconcile(name);
+      }) {}
 
 void MirrorPods::check(const PodName& name) {
-  entries_[name].is_due = true;
-  timer_->arm(clock_.now());
+  std::erase_if(entries_, [this](const auto& each) {
+    return !each.second.is_due && !each.second.writer.is_writing() &&
+           !source_.static_pod(each.first);
+  });
+  Entry& entry = entries_.try_emplace(name, *this, name).first->second;
+  entry.is_due = true;
+  entry.writer.schedule();
 }
 
 void MirrorPods::retry_now() {
   for (auto& [name, entry] : entries_) {
-    if (!entry.is_due) continue;
-    entry.not_before = {};
-    timer_->arm(clock_.now());
+    if (entry.is_due) entry.writer.schedule_now();
   }
 }
 
-void MirrorPods::on_alarm(port::Timer&) {
-  std::optional<Mono> next;
-  for (auto& [name, entry] : entries_) {
-    if (!entry.is_due || entry.token != 0) continue;
-    if (clock_.now() < entry.not_before) {
-      next = std::min(next.value_or(entry.not_before), entry.not_before);
-      continue;
-    }
-    entry.is_due = false;
-    std::optional<api::Call> call = next_call(name, entry);
-    if (!call) continue;
-    entry.token = ++last_token_;
-    calls_ += client_.submit(std::move(*call),
-                             [this, token = entry.token](Result<api::ObjectRef> answer) {
-                               on_answer(token, std::move(answer));
-                             });
-  }
-  std::erase_if(entries_, [this](const auto& each) {
-    return !each.second.is_due && each.second.token == 0 && !source_.static_pod(each.first);
-  });
-  if (next) timer_->arm(*next);
+void MirrorPods::reconcile(const PodName& name) {
+  Entry& entry = entries_.at(name);
+  if (!std::exchange(entry.is_due, false)) return;
+  if (std::optional<api::Call> call = next_call(name, entry))
+    entry.writer.submit(std::move(*call), [this, name](const Result<api::ObjectRef>& answer) {
+      on_answer(name, answer);
+    });
 }
 
 std::optional<api::Call> MirrorPods::next_call(const PodName& name, Entry& entry) {
@@ -147,27 +141,19 @@ std::optional<api::Call> MirrorPods::next_call(const PodName& name, Entry& entry
   return call;
 }
 
-void MirrorPods::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
-  const auto found =
-      std::ranges::find_if(entries_, [&](const auto& each) { return each.second.token == token; });
-  Entry& entry = found->second;
-  entry.token = 0;
-  timer_->arm(clock_.now());
+// After a success the watch shows the result, and calls check().
+void MirrorPods::on_answer(const PodName& name, const Result<api::ObjectRef>& answer) {
+  Entry& entry = entries_.at(name);
   entry.patched_version = answer && *answer ? (*answer)->version() : 0;
-  if (answer) {  // the watch shows the result, and calls check()
-    entry.backoff.reset();
-    entry.refusal.clear();
-    return;
-  }
+  if (answer) return entry.refusal.clear();
+  entry.is_due = true;
   const Code code = answer.error().code;
   const bool is_refusal = code == Code::kForbidden || code == Code::kInvalid ||
                           code == Code::kBadRequest || code == Code::kNotFound;
-  entry.is_due = true;
-  const Duration delay =
-      is_refusal ? entry.backoff.next(kMirrorRetryRefused) : entry.backoff.next();
-  entry.not_before = clock_.now() + delay;
   // A new cluster refuses it for a moment, until it has its namespaces.
-  if (is_refusal && delay >= seconds(1)) refuse(found->first, entry, answer.error().message);
+  if (!is_refusal || entry.writer.backoff_delay() < milliseconds(500)) return;
+  if (entry.writer.backoff_delay() == kMirrorRetryMax) entry.writer.pause(kMirrorRetryRefused);
+  refuse(name, entry, answer.error().message);
 }
 
 void MirrorPods::refuse(const PodName& name, Entry& entry, std::string_view why) {

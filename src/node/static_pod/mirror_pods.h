@@ -5,12 +5,11 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 
 #include "api/client.h"
-#include "base/backoff.h"
+#include "api/writer.h"
 #include "node/api/static_manifests.h"
 #include "port/clock.h"
 
@@ -20,7 +19,7 @@ namespace coracle::node {
 std::string_view mirrored_uid(const api::Object& pod, std::string_view node);
 bool is_mirror_of_node(const api::Object& pod, std::string_view node);
 
-class MirrorPods final : port::Alarm {
+class MirrorPods final {
  public:
   class Source {
    public:
@@ -40,17 +39,17 @@ class MirrorPods final : port::Alarm {
 
  private:
   struct Entry {
+    Entry(MirrorPods& owner, const PodName& name);
+
+    api::Writer writer;
     bool is_due = false;
-    uint64_t token = 0;  // of the request under way
-    Mono not_before;
-    Backoff backoff{milliseconds(100), seconds(10)};
     std::string refusal;  // as last reported
     std::string patch;    // the last one, and the version that it made
     uint64_t patched_version = 0;
   };
 
-  void on_alarm(port::Timer& timer) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer);
+  void reconcile(const PodName& name);
+  void on_answer(const PodName& name, const Result<api::ObjectRef>& answer);
   std::optional<api::Call> next_call(const PodName& name, Entry& entry);
   void refuse(const PodName& name, Entry& entry, std::string_view why);
 
@@ -59,9 +58,6 @@ class MirrorPods final : port::Alarm {
   const std::string node_name_;
   Source& source_;
   std::map<PodName, Entry> entries_;
-  uint64_t last_token_ = 0;
-  std::unique_ptr<port::Timer> timer_;
-  Handle calls_;
 };
 
 }  // namespace coracle::node

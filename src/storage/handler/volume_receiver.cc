@@ -32,7 +32,11 @@ std::string reportable(std::string_view message) {
 VolumeReceiver::VolumeReceiver(const VolumeHost& host, std::string volume)
     : host_(host),
       volume_(std::move(volume)),
-      queue_(host.node.ports.queues.create_interruptible("volume-receive")) {
+      queue_(host.node.ports.queues.create_interruptible("volume-receive")),
+      writer_(host.node.client,
+              host.node.ports.clock,
+              {{milliseconds(50), seconds(30)}},
+              {this, &VolumeReceiver::after_report}) {
   memory_.open(host.node.ports.budget.memory, budget::reserved_owner(api::kVolumesPath));
 }
 
@@ -44,7 +48,7 @@ void VolumeReceiver::reconcile() {
     enter(view.transfer);
   is_step_done_ = is_step_done_ || is_unknown;
   const bool has_memory = reserve_memory();
-  if (job_.is_pending() || directory_.is_opening() || is_reporting_ || host_.now() < retry_at_)
+  if (job_.is_pending() || directory_.is_opening() || writer_.is_busy() || host_.now() < retry_at_)
     return;
   if (next_phase_ == TransferPhase::kStopping && !view.is_node_ready) {
     obstacle_ = "the target node is not ready";  // The controller would lift the lock at once.
@@ -189,7 +193,8 @@ void VolumeReceiver::on_step_done(const Result<>& outcome) {
     if (phase != TransferPhase::kNone)
       next_phase_ = static_cast<TransferPhase>(static_cast<int>(phase) + 1);
   } else {
-    retry_later(outcome.error());
+    retry_at_ = host_.now() + backoff_.next();
+    note_obstacle(outcome.error());
     const bool resumes = may_resume(outcome.error());
     if (phase == TransferPhase::kInstalling || (resumes && phase == TransferPhase::kCopying))
       return;
@@ -208,8 +213,7 @@ bool VolumeReceiver::may_resume(const Error& error) {
          (error.code == Code::kUnavailable || error.code == Code::kTimeout);
 }
 
-void VolumeReceiver::retry_later(const Error& error) {
-  retry_at_ = host_.now() + backoff_.next();
+void VolumeReceiver::note_obstacle(const Error& error) {
   const std::string message = reportable(error.message);
   if (message != logged_error_)
     LOG(kWarn, "nodeapi: cannot transfer a volume", kv("volume", volume_), kv("error", message));
@@ -226,18 +230,16 @@ void VolumeReceiver::report(const api::Object& volume) {
   call.key = {&api::kPersistentVolume, {}, volume_};
   call.body = json::write(tree.root());
   call.expected_version = volume.version();
-  is_reporting_ = true;
-  calls_ += host_.node.client.submit(std::move(call), {this, &VolumeReceiver::on_answer});
+  writer_.submit(std::move(call), [this](Result<api::ObjectRef> answer) {
+    if (answer || answer.error().code == Code::kConflict) return;
+    if (answer.error().code == Code::kForbidden) answer.error().message += "; upgrade all servers";
+    note_obstacle(std::move(answer).error().with("cannot record the next phase"));
+  });
 }
 
-// After a success or a conflict, the change of the volume is on its way.
-void VolumeReceiver::on_answer(Result<api::ObjectRef> answer) {
-  is_reporting_ = false;
-  if (!answer && answer.error().code == Code::kForbidden)
-    answer.error().message += "; upgrade all servers";
-  if (!answer && answer.error().code != Code::kConflict)
-    retry_later(std::move(answer).error().with("cannot record the next phase"));
-  if (next_phase_ == TransferPhase::kNone) reconcile();
+// After a success, the change of the volume may still be on its way.
+void VolumeReceiver::after_report() {
+  if (writer_.failure() || next_phase_ == TransferPhase::kNone) reconcile();
 }
 
 void VolumeReceiver::on_directory_opened(const Result<std::string>& path) {

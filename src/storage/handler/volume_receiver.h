@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "api/writer.h"
 #include "base/backoff.h"
 #include "storage/handler/claim_directory.h"
 #include "storage/handler/receive_job.h"
@@ -40,13 +41,13 @@ class VolumeReceiver final : ReceiveListener {
   Result<> find_source(ReceiveStep& step) const;
   void report(const api::Object& volume);
   bool may_resume(const Error& error);
-  void retry_later(const Error& error);
+  void note_obstacle(const Error& error);
 
   void on_directory_opened(const Result<std::string>& path);
   void on_received(size_t bytes, std::string_view obstacle) override;
   Result<std::string> take_uploaded() override { return upload_.take(); }
   void on_step_done(const Result<>& outcome) override;
-  void on_answer(Result<api::ObjectRef> answer);
+  void after_report();
 
   const VolumeHost& host_;
   const std::string volume_;
@@ -60,17 +61,16 @@ class VolumeReceiver final : ReceiveListener {
   Mono entered_;
   bool is_step_done_ = false;
   api::TransferPhase next_phase_ = api::TransferPhase::kNone;  // still to be recorded
-  bool is_reporting_ = false;
   bool has_live_copy_ = false;  // The last job was a complete live pass of this move.
   bool removes_claim_ = false;
   size_t failed_last_passes_ = 0;
-  Backoff backoff_{milliseconds(500), seconds(30)};
+  Backoff backoff_{milliseconds(500), seconds(30)};  // of the jobs
   Mono retry_at_;
   uint64_t received_bytes_ = 0;
   std::string obstacle_;
   std::string logged_error_;
   port::JobHandle job_;
-  Handle calls_;
+  api::Writer writer_;
 };
 
 }  // namespace coracle::nodeapi

@@ -13,7 +13,6 @@ namespace {
 
 constexpr Duration kSweepDelay = seconds(1);     // It gathers the changes of many volumes.
 constexpr Duration kSweepPatience = minutes(5);  // Another disk or a share may hang.
-constexpr Duration kOfferRetry = seconds(10);
 constexpr Duration kMountedStrayRetry = minutes(5);
 constexpr size_t kRememberedVolumesMax = 4096;
 
@@ -146,15 +145,18 @@ void KeptData::report(const StrayCopy& copy) {
   call.key = {&api::kPersistentVolume, {}, copy.owner.volume};
   call.body = json::write(tree.root());
   call.expected_version = volume->version();
-  calls_ += node_.client.submit(std::move(call), {this, &KeptData::on_answer});
+  // If a server forbids the offer, the Event says what to do.
+  writer_.submit(std::move(call), [this](const Result<api::ObjectRef>& answer) {
+    if (!answer && answer.error().code != Code::kForbidden) has_failed_offer_ = true;
+  });
 }
 
-// Servers of release 0.2.0 forbid the offer, and the Event then says what to do.
-void KeptData::on_answer(Result<api::ObjectRef> answer) {
-  if (answer || answer.error().code == Code::kForbidden) return;
+// The copies are judged again first.
+void KeptData::repeat_failed_offers() {
+  if (!std::exchange(has_failed_offer_, false)) return;
   reported_.clear();
   needs_strays_ = true;
-  sweep_within(kOfferRetry);
+  sweep_within({});
 }
 
 }  // namespace coracle::node

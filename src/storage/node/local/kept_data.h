@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "api/writer.h"
 #include "node/host/node_context.h"
 #include "port/clock.h"
 #include "port/jobs.h"
@@ -37,7 +38,7 @@ class KeptData final : port::Alarm {
   void on_swept(const SweepOutcome& outcome);
   void report(const StrayCopy& copy);
   void on_alarm(port::Timer&) override;
-  void on_answer(Result<api::ObjectRef> answer);
+  void repeat_failed_offers();
 
   NodeContext& node_;
   const std::unique_ptr<port::Timer> timer_;
@@ -53,7 +54,11 @@ class KeptData final : port::Alarm {
   std::set<std::string> being_swept_;  // those of the sweep that runs
   std::map<std::string, std::string> reported_;  // the last message about each stray directory
   port::JobHandle job_;
-  Handle calls_;
+  bool has_failed_offer_ = false;
+  api::Writer writer_{node_.client,
+                      node_.ports.clock,
+                      {{seconds(10), minutes(5)}},
+                      {this, &KeptData::repeat_failed_offers}};
 };
 
 }  // namespace coracle::node

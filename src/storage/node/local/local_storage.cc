@@ -18,8 +18,6 @@ namespace coracle::node {
 
 namespace {
 
-constexpr Duration kAgain = seconds(30);
-
 bool has_finalizer(json::Node volume) {
   for (const json::Node each : volume["metadata"]["finalizers"]) {
     if (each.string() == api::kLocalPath) return true;
@@ -52,8 +50,7 @@ LocalStorage::LocalStorage(NodeContext& node, const NodeVolumes& volumes, KeptDa
     : node_(node),
       volumes_(volumes),
       kept_(kept),
-      client_(node.client),
-      timer_(node.ports.clock.timer(*this)) {}
+      client_(node.client) {}
 
 void LocalStorage::look_at_all() {
   api::for_each(client_.state(), api::kPersistentVolume, {},
@@ -179,12 +176,14 @@ void LocalStorage::submit_patch(const api::Object& volume, json::Node patch) {
   call.key = {&api::kPersistentVolume, {}, std::string(volume.name())};
   call.body = json::write(patch);
   call.expected_version = volume.version();
-  calls_ += client_.submit(std::move(call), {this, &LocalStorage::on_answer});
+  writer_.submit(std::move(call),
+                 [this, name = std::string(volume.name())](const Result<api::ObjectRef>& answer) {
+                   on_answer(name, answer);
+                 });
 }
 
 void LocalStorage::removed(const std::string& name, const Result<>& outcome) {
   if (outcome) {
-    in_use_backoff_.reset();
     kept_.on_data_kept();
     return release(name);
   }
@@ -192,10 +191,11 @@ void LocalStorage::removed(const std::string& name, const Result<>& outcome) {
   // The sandbox of the last Pod may take a moment to end, which is not worth an Event.
   const bool is_in_use = outcome.error().code == Code::kConflict;
   const api::ObjectRef volume = client_.state().get(api::kPersistentVolume, {}, name);
-  if (volume && (!is_in_use || in_use_backoff_.delay() > seconds(1)))
+  if (volume && (!is_in_use || writer_.backoff_delay() > seconds(1)))
     node_.events.warning(*volume, "VolumeFailedDelete", outcome.error().message);
-  if (outcome.error().code != Code::kBadRequest && !timer_->armed())
-    timer_->arm(node_.ports.clock.now() + (is_in_use ? in_use_backoff_.next() : kAgain));
+  if (outcome.error().code == Code::kBadRequest) return;
+  has_failed_work_ = true;
+  if (!writer_.is_paused()) writer_.back_off();
 }
 
 void LocalStorage::release(const std::string& name) {
@@ -214,27 +214,16 @@ void LocalStorage::release(const std::string& name) {
   submit_patch(*volume, patch);
 }
 
-// One at a time would do as well; whatever was refused is looked at again.
-void LocalStorage::on_answer(Result<api::ObjectRef> answer) {
-  if (answer) {
-    if (!*answer) return;
-    const std::string name((*answer)->name());
-    under_way_.erase(name);
-    // It may have been deleted while it was annotated.
-    const api::ObjectRef now = client_.state().get(api::kPersistentVolume, {}, name);
-    if (now && now->deleting() && !(*answer)->deleting()) look(now);
-    return;
-  }
-  under_way_.clear();
-  if (answer.error().code != Code::kConflict && answer.error().code != Code::kNotFound)
-    error_log_.log(node_.ports.clock.now(), "node: cannot update a PersistentVolume",
-                   answer.error());
-  timer_->arm(node_.ports.clock.now() +
-              (answer.error().code == Code::kConflict ? seconds(1) : kAgain));
+void LocalStorage::on_answer(const std::string& name, const Result<api::ObjectRef>& answer) {
+  under_way_.erase(name);
+  has_failed_work_ = has_failed_work_ || !answer;
+  // It may have been deleted while it was annotated.
+  const api::ObjectRef now = client_.state().get(api::kPersistentVolume, {}, name);
+  if (answer && *answer && now && now->deleting() && !(*answer)->deleting()) look(now);
 }
 
-void LocalStorage::on_alarm(port::Timer&) {
-  look_at_all();
+void LocalStorage::repeat_failed_work() {
+  if (std::exchange(has_failed_work_, false)) look_at_all();
 }
 
 }  // namespace coracle::node

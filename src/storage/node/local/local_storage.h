@@ -7,22 +7,19 @@
 #pragma once
 
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
 
 #include "api/client.h"
-#include "base/backoff.h"
-#include "base/log_problems.h"
+#include "api/writer.h"
 #include "node/host/node_context.h"
-#include "port/clock.h"
 #include "port/jobs.h"
 #include "storage/node/drivers/node_volumes.h"
 #include "storage/node/local/kept_data.h"
 
 namespace coracle::node {
 
-class LocalStorage final : port::Alarm {
+class LocalStorage final {
  public:
   LocalStorage(NodeContext& node, const NodeVolumes& volumes, KeptData& kept);
   LocalStorage(const LocalStorage&) = delete;
@@ -47,20 +44,21 @@ class LocalStorage final : port::Alarm {
   void submit_patch(const api::Object& volume, json::Node patch);
   void removed(const std::string& name, const Result<>& outcome);
   void release(const std::string& name);
-  void on_answer(Result<api::ObjectRef> answer);
-  void on_alarm(port::Timer& timer) override;
+  void on_answer(const std::string& name, const Result<api::ObjectRef>& answer);
+  void repeat_failed_work();
 
   NodeContext& node_;
   const NodeVolumes& volumes_;
   KeptData& kept_;
   api::Client& client_;
-  std::unique_ptr<port::Timer> timer_;
   std::set<std::string> under_way_;       // names of volumes
   std::map<std::string, bool> checking_;  // volumes in a job; true: it must be repeated
-  Backoff in_use_backoff_{seconds(1), minutes(5)};
-  RetryErrorLog error_log_;
+  bool has_failed_work_ = false;
   port::JobHandle jobs_;
-  Handle calls_;
+  api::Writer writer_{client_,
+                      node_.ports.clock,
+                      {{seconds(1), minutes(1)}, "node: cannot update a PersistentVolume"},
+                      {this, &LocalStorage::repeat_failed_work}};
 };
 
 }  // namespace coracle::node

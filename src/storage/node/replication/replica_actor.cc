@@ -73,7 +73,12 @@ ReplicaActor::ReplicaActor(NodeContext& node,
       owner_(owner),
       paths_(node.data_directory, node.run_directory, volume),
       device_queue_(node.ports.queues.create("replica", port::Priority::kNormal)),
-      file_system_queue_(node.ports.queues.create("replica-mount", port::Priority::kNormal)) {
+      file_system_queue_(node.ports.queues.create("replica-mount", port::Priority::kNormal)),
+      writer_(
+          node.client,
+          node.ports.clock,
+          {{milliseconds(500), kProposalRetryMax}, "node: cannot record the state of a replica"},
+          [this] { node_.ports.clock.at_turn_end(owner_); }) {
   state_.node = node.options.node_name;
   state_.attachment = read_attachment(node.disk, paths_);
   state_.is_mounted =
@@ -164,7 +169,7 @@ std::optional<VolumeStatistics> ReplicaActor::statistics() {
 }
 
 void ReplicaActor::step(std::string_view drbd_status, const Result<>& filter) {
-  if (device_job_.is_pending() || is_proposing_) return;
+  if (device_job_.is_pending() || writer_.is_writing()) return;
   if (!has_listed_files_) return list_files();
   observe(drbd_status);
   const ReplicaPlan plan = plan_replica(record_ ? &*record_ : nullptr, state_);
@@ -173,6 +178,7 @@ void ReplicaActor::step(std::string_view drbd_status, const Result<>& filter) {
   update_access(plan);
   const Mono now = node_.ports.clock.now();
   for (const ReplicaStep step : plan.steps) {
+    if (step == ReplicaStep::kPropose && writer_.is_paused()) continue;
     if (now >= attempts(step).not_before) return start(step, plan, filter);
   }
   if (own() == nullptr || own()->report == report_ || now < report_not_before_) return;
@@ -379,28 +385,19 @@ api::Call ReplicaActor::proposal_call(api::ReplicationRecord proposal) const {
 }
 
 void ReplicaActor::submit(api::Call call) {
-  is_proposing_ = true;
   state_.is_confirmed = false;
   state_.has_open_proposal = true;
-  calls_ += node_.client.submit(std::move(call), {this, &ReplicaActor::on_answer});
+  writer_.submit(std::move(call), {this, &ReplicaActor::on_answer});
 }
 
 void ReplicaActor::on_answer(Result<api::ObjectRef> answer) {
-  is_proposing_ = false;
   node_.ports.clock.at_turn_end(owner_);
-  Attempts& tried = attempts(ReplicaStep::kPropose);
-  if (answer && *answer) {
-    tried = {};
-    state_.is_confirmed = true;
-    state_.has_open_proposal = false;
-    confirmed_version_ = (*answer)->version();
-    if (volume_ && volume_->version() < confirmed_version_) see(*answer);
-    return;
-  }
-  if (!answer && answer.error().code != Code::kConflict && answer.error().code != Code::kNotFound &&
-      !tried.backoff.is_active())
-    log_api_error("node: cannot record the state of a replica", answer.error());
-  tried.not_before = node_.ports.clock.now() + tried.backoff.next(kProposalRetryMax);
+  if (!answer || !*answer) return;
+  attempts(ReplicaStep::kPropose) = {};
+  state_.is_confirmed = true;
+  state_.has_open_proposal = false;
+  confirmed_version_ = (*answer)->version();
+  if (volume_ && volume_->version() < confirmed_version_) see(*answer);
 }
 
 }  // namespace coracle::node

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "api/writer.h"
 #include "base/backoff.h"
 #include "node/host/node_context.h"
 #include "port/clock.h"
@@ -95,7 +96,6 @@ class ReplicaActor final {
   std::optional<Mono> waits_for_peer_since_;
   std::optional<Mono> suspended_since_;
   std::array<Attempts, kReplicaStepCount> attempts_;
-  bool is_proposing_ = false;
   uint64_t confirmed_version_ = 0;
   std::optional<VolumeStatistics> statistics_;
   Mono statistics_due_;
@@ -104,7 +104,7 @@ class ReplicaActor final {
   port::JobHandle device_job_;
   port::JobHandle file_system_job_;
   port::JobHandle statistics_job_;
-  Handle calls_;
+  api::Writer writer_;
 };
 
 }  // namespace coracle::node
