@@ -46,6 +46,7 @@ struct Cause {
   std::string reason;
   std::string message;
   std::string field;
+  bool is_unsupported = false;  // Upstream accepts the field. Clients are not sent this.
 };
 
 struct Error {

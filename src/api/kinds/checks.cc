@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "api/kinds/unsupported.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
 #include "base/ip.h"
@@ -11,7 +10,6 @@
 namespace coracle::api {
 namespace {
 
-constexpr std::string_view kNotYet = "not supported by Coracle yet";
 constexpr int64_t kPortMax = 65535;
 
 void check_range(
@@ -122,16 +120,8 @@ bool says_something(json::Node value) {
   return true;
 }
 
-// Upstream has no reason for it, so it is compared with what refuse() makes.
-bool is_unsupported(const Cause& cause) {
-  Errors own;
-  refuse(cause.field, own);
-  const Cause expected = own.to_error({}, {}).causes.front();
-  return cause.reason == expected.reason && cause.message == expected.message;
-}
-
 void refuse(std::string_view path, Errors& errors) {
-  errors.forbidden(path, kNotYet);
+  errors.unsupported(path);
 }
 
 void not_yet(json::Node value, std::string_view path, Errors& errors) {

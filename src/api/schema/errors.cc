@@ -145,6 +145,12 @@ void Errors::forbidden(std::string_view path, std::string_view detail) {
   add("FieldValueForbidden", path, with_detail("Forbidden", detail));
 }
 
+void Errors::unsupported(std::string_view path) {
+  if (!is_complete()) return;
+  forbidden(path, "not supported by Coracle yet");
+  causes_.back().is_unsupported = true;
+}
+
 void Errors::too_long(std::string_view path, size_t bytes_max) {
   add("FieldValueTooLong", path,
       join({"Too long: may not be more than ", std::to_string(bytes_max), " bytes"}));

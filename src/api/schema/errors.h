@@ -26,6 +26,7 @@ class Errors {
   void not_found(std::string_view path, std::string_view value);   // `Not found: "x"`
   void not_found(std::string_view path, json::Node value);         // `Not found: "x"`
   void forbidden(std::string_view path, std::string_view detail);  // `Forbidden: detail`
+  void unsupported(std::string_view path);  // a field that upstream has and Coracle lacks
   void too_long(std::string_view path,
                 size_t bytes_max);  // `Too long: may not be more than N bytes`
   void too_many(std::string_view path, size_t actual, size_t most);

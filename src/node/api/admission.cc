@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <string_view>
 
-#include "api/kinds/unsupported.h"
 #include "api/pod/allocated.h"
 #include "api/pod/host_ports.h"
 #include "api/pod/node_terms.h"
@@ -120,7 +119,7 @@ Refusal unsupported_fields(const api::Object& pod) {
   }
   if (const Result<> valid = api::validate_create(api::kPod, root); !valid) {
     for (const Cause& cause : valid.error().causes) {
-      if (api::is_unsupported(cause)) add(cause.field);
+      if (cause.is_unsupported) add(cause.field);
     }
   }
   if (fields.empty()) return {};
