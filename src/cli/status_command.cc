@@ -124,7 +124,13 @@ Result<> show_node_details(ApiSession& session, std::string_view api_vip) {
   return {};
 }
 
-constexpr std::string_view kNoQuorum = "\nquorum: no";
+bool lacks_quorum(port_linux::Machine& machine, const std::string& control) {
+  const Result<std::string> text =
+      control::ask_daemon(machine, control, {std::string(control::kJsonPrefix), "standing"});
+  json::Tree tree;
+  return text && tree.parse(*text) && !tree.root()["quorum"].boolean() &&
+         !tree.root()["removed"].boolean();
+}
 
 std::string without_quorum(port::Disk& disk, const Config& config) {
   std::string text =
@@ -184,12 +190,9 @@ Result<int> run_status(const Arguments& arguments) {
   port_linux::Machine machine;
   const Config& config = arguments.config;
   const std::string control = control::control_path(config.run_dir);
-  const auto lacks_quorum = [](const Result<std::string>& standing) {
-    return standing && standing->find(kNoQuorum) != std::string::npos;
-  };
   if (wants_json(config)) return print_status_json(machine, config);
   if (const auto clock = control::ask_daemon(machine, control, {"clock"})) print(*clock);
-  Result<std::string> standing = control::ask_daemon(machine, control, {"standing"});
+  const Result<std::string> standing = control::ask_daemon(machine, control, {"standing"});
   if (!standing && standing.error().code == Code::kNotFound)
     return show_without_daemon(machine, config);
   const bool is_agent = !standing && standing.error().code == Code::kMethodNotAllowed;
@@ -208,11 +211,10 @@ Result<int> run_status(const Arguments& arguments) {
     if (const auto members = control::ask_daemon(machine, control, {"member", "list"}))
       print(*members + "\n");
   }
-  if (!lacks_quorum(standing)) {
+  if (!lacks_quorum(machine, control)) {
     const Result<> shown = show_objects(machine, config);
     if (shown) return 0;
-    standing = control::ask_daemon(machine, control, {"standing"});  // it may have noticed only now
-    if (!lacks_quorum(standing)) return shown.error();
+    if (!lacks_quorum(machine, control)) return shown.error();  // It may have noticed only now.
   }
   print(without_quorum(machine.disk(), config));
   return fail(Code::kUnavailable, "this server has no quorum");

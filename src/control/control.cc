@@ -200,8 +200,7 @@ Result<std::string> ask_daemon(port_linux::Machine& machine,
   const json::Node answer = TRY(tree.parse(std::string_view(question.line).substr(0, end)));
   std::string text(answer["text"].string());
   if (answer["ok"].boolean()) return text;
-  const std::string_view reason =
-      answer["reason"].string(text == kNotAServerText ? kNotAServer : "");
+  const std::string_view reason = answer["reason"].string();
   Error error = fail(reason == kNotAServer ? Code::kMethodNotAllowed : Code::kUnavailable, text);
   return reason.empty() ? error : with_reason(std::move(error), reason);
 }

@@ -22,11 +22,8 @@ std::string control_path(const std::string& run_dir);
 
 // As the first word, asks for the text of a listing to be a JSON document.
 inline constexpr std::string_view kJsonPrefix = "json";
-// The reason with which an agent rejects a request that it does not know. One of 0.2.0 sends only
-// the text.
+// The reason with which an agent rejects a request that it does not know.
 inline constexpr std::string_view kNotAServer = "NotAServer";
-inline constexpr std::string_view kNotAServerText =
-    "an agent runs on this machine; ask on one of the servers";
 
 // Whether `words` ask for the JSON form of `listing`, such as "member list".
 bool asks_for_json(const std::vector<std::string>& words, std::string_view listing);

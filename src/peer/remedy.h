@@ -13,7 +13,8 @@ namespace coracle::peer {
 // What TLS complains about, followed by what helps; anything else as it is.
 std::string with_remedy(std::string_view why, http::TlsFailure failure);
 
-std::string copied(raft::NodeId member);   // to one of two devices with one identity
-std::string removal(raft::NodeId member);  // to a member that was removed
+std::string copied(raft::NodeId member);  // to one of two devices with one identity
+// To a member that was removed. Its bytes are part of the protocol, which has no other signal.
+std::string removal(raft::NodeId member);
 
 }  // namespace coracle::peer

@@ -37,8 +37,9 @@ Result<std::string> AgentCommands::answer(const std::vector<std::string>& words)
   if (word == control::kAgentStatusCommand) return status();
   if (is_network_command(words)) return answer_network_command(&node_.local(), words);
   if (word == "clock") return connection_.clock_status();
-  return with_reason(fail(Code::kBadRequest, std::string(control::kNotAServerText)),
-                     control::kNotAServer);
+  return with_reason(
+      fail(Code::kBadRequest, "an agent runs on this machine; ask on one of the servers"),
+      control::kNotAServer);
 }
 
 Result<std::string> AgentCommands::health() {
