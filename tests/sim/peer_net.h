@@ -30,6 +30,8 @@ class PeerTransport final : public store::Transport {
   void send(raft::Message message) override;
   void send_snapshot(raft::Message message, std::unique_ptr<store::SnapshotSource> rows) override;
 
+  uint8_t protocol_version(raft::NodeId member) const override;
+
   // The machine of a dead member refuses a call.
   void refuse_call_to(raft::NodeId member) { events_->on_absent(member); }
 
@@ -57,6 +59,7 @@ class PeerNet final : port::Alarm {
         timer_(clock.timer(*this)) {}
 
   Weather weather;
+  std::set<raft::NodeId> upgraded;        // These members support the next version of the protocol.
   Duration chunk_time = milliseconds(1);  // of snapshots, at least
   void cut(raft::NodeId from, raft::NodeId to) { cuts_.insert({from, to}); }
   void cut_both(raft::NodeId a, raft::NodeId b) {
@@ -188,6 +191,10 @@ class PeerNet final : port::Alarm {
 inline void PeerTransport::start(store::TransportEvents& events) {
   events_ = &events;
   net_.transports_[self_] = this;
+}
+
+inline uint8_t PeerTransport::protocol_version(raft::NodeId member) const {
+  return net_.upgraded.contains(member) ? store::kProtocolNewest + 1 : store::kProtocolNewest;
 }
 
 inline void PeerTransport::stop() {

@@ -236,4 +236,13 @@ void MemberChanges::promote_who_caught_up() {
       kv("promoted", proposed ? "asked" : proposed.error().message));
 }
 
+// A member that is not connected counts too, because it reads the log when it returns.
+bool MemberChanges::all_members_support(uint8_t protocol_version) const {
+  return std::ranges::all_of(members(), [&](const Member& member) {
+    return member.id == parts_.identity.member ||
+           (parts_.options.transport != nullptr &&
+            parts_.options.transport->protocol_version(member.id) >= protocol_version);
+  });
+}
+
 }  // namespace coracle::store

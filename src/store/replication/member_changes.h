@@ -25,6 +25,7 @@ class MemberChanges final : public Membership {
   uint64_t cluster() const override { return parts_.identity.cluster; }
   const std::vector<Member>& members() const override { return raft_.roster().members(); }
   Standing standing() const override { return report_.standing(); }
+  bool all_members_support(uint8_t protocol_version) const override;
   Handle subscribe_to_standing(Callback<> on_change) override {
     return desk_.standing.add(std::move(on_change));
   }

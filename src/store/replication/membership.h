@@ -51,6 +51,8 @@ class Membership {
   virtual uint64_t cluster() const = 0;  // id of the cluster, made at its first start
   virtual const std::vector<Member>& members() const = 0;
   virtual Standing standing() const = 0;
+  // The one rule for when a new feature may be used: see transport.h.
+  virtual bool all_members_support(uint8_t protocol_version) const = 0;
   // The leader, `leading`, the term or the members have changed.
   virtual Handle subscribe_to_standing(Callback<> on_change) = 0;
   // Store::vouch() was called for this node on any member. Only the leader is notified.

@@ -73,16 +73,6 @@ Stance RaftNode::stance() const {
   return last_applied_.term == machine.term() ? Stance::kLeading : Stance::kWaiting;
 }
 
-// A member that is not connected counts too, because it reads the log when it returns.
-bool RaftNode::all_members_support(uint8_t protocol_version) const {
-  const auto& members = roster_.members();
-  return std::ranges::all_of(members, [&](const Member& member) {
-    return member.id == parts_.identity.member ||
-           (parts_.options.transport != nullptr &&
-            parts_.options.transport->protocol_version(member.id) >= protocol_version);
-  });
-}
-
 void RaftNode::give(raft::Input input) {
   const raft::Input::Kind kind = input.kind;
   const raft::MessageType type = input.message.type;

@@ -23,8 +23,6 @@ class RaftNode {
   bool sole_voter() const;
   bool alone() const;
   Stance stance() const;
-  // The one rule for when a new feature of the protocol may be used: see transport.h.
-  bool all_members_support(uint8_t protocol_version) const;
   void give(raft::Input input);
   void respond(std::vector<raft::Message> responses);
   void give_up(std::string_view why);

@@ -24,7 +24,7 @@ inline constexpr size_t kSnapshotChunkBytesMax = 64 * 1024;
 
 // The versions of the protocol between members, which includes the entries of the log. A feature
 // that an earlier version would not understand raises the newest one, and is used only while
-// RaftNode::all_members_support() that version. No other code compares versions.
+// Membership::all_members_support() that version. No other code compares versions.
 inline constexpr uint8_t kProtocolOldest = 7;  // that of release 0.2.0
 inline constexpr uint8_t kProtocolNewest = 7;
 

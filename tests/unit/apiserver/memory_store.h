@@ -159,6 +159,7 @@ class MemoryStore final : public Store, public Membership {
   Handle promote(raft::NodeId, Callback<Result<>>) override { return {}; }
   Handle remove(raft::NodeId, Callback<Result<>>) override { return {}; }
   Handle transfer(raft::NodeId, Callback<Result<>>) override { return {}; }
+  bool all_members_support(uint8_t) const override { return true; }
 
   std::map<std::string, api::ObjectRef> objects_;
   std::map<api::Related, std::set<std::string>> related_;

@@ -25,6 +25,7 @@ struct FixedMembership final : store::Membership {
   Handle promote(raft::NodeId, Callback<Result<>>) override { return {}; }
   Handle remove(raft::NodeId, Callback<Result<>>) override { return {}; }
   Handle transfer(raft::NodeId, Callback<Result<>>) override { return {}; }
+  bool all_members_support(uint8_t) const override { return true; }
   std::vector<store::Member> list;
   store::Standing now;
 };
