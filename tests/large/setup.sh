@@ -24,11 +24,11 @@ throttle() {  # throttle N [PERCENT]: of a core; 5 by default
   fi
   outer_pid "$1" > "$group/cgroup.procs"
 }
-# The daemon's children, such as the shims of deleted Pods, must end too. The log names those that had not yet.
+# It fails if a child of the daemon is left, such as the shim of a Pod that has left the API. The log names it.
 unthrottle() {
   local group=$CPU_ROOT/$CGROUP_PARENT-slow$1
   [ -d "$group" ] || return 0
   outer_pid "$1" > "$CPU_ROOT/cgroup.procs"
   xargs -r ps -o pid,stat,etimes,args -p < "$group/cgroup.procs" >&2 || true
-  (eventually 30 rmdir "$group")  # A failure must not end a caller that is cleaning up.
+  rmdir "$group"
 }

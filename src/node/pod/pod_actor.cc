@@ -21,6 +21,7 @@ namespace {
 
 constexpr size_t kRoundsMax = 16;  // of deciding in one turn; more would be a bug, not work
 constexpr Duration kSandboxEndPoll = milliseconds(500);
+constexpr Duration kSandboxEndWaitMax = seconds(10);
 constexpr ptrdiff_t kPodsInTransitMax = 16;
 constexpr Duration kTransitCountsFor = seconds(5);  // One that hangs delays no other.
 constexpr Duration kTransitPoll = milliseconds(50);
@@ -243,7 +244,8 @@ void PodActor::save_and_report(json::Node pod) {
   if (node_.options.devices != nullptr) node_.options.devices->on_pod_changed(pod);
   context_.save();
   runs_.sync_unreported_run(pod);
-  if (pod && !record_.gone && !blocked_) reporter_.write_status(pod, status_not_before());
+  if (pod && !record_.gone && !blocked_ && !holds_final_status())
+    reporter_.write_status(pod, status_not_before());
   lifecycle_.end_step();
   containers_.end_step();
   if ((record_.gone || record_.reason == kPreemptedReason) && !blocked_)
@@ -407,6 +409,16 @@ Mono PodActor::status_not_before() const {
   return starting_since_ + (is_retrying ? kQuietRestart : kQuietStart);
 }
 
+// Servers remove a finished Pod as soon as anybody deletes it, so its sandbox must end first. One
+// that hangs does not hide the result of a Pod that nobody has deleted.
+bool PodActor::holds_final_status() {
+  if (record_.phase != Phase::kEnded || !sandbox_.exists()) return false;
+  if (context_.object->deleting()) return true;
+  if (context_.now() >= ended_at_ + kSandboxEndWaitMax) return false;
+  context_.wake(ended_at_ + kSandboxEndWaitMax);
+  return true;
+}
+
 // --- Phases
 
 void PodActor::move(Phase to) {
@@ -417,6 +429,7 @@ void PodActor::move(Phase to) {
   if (to == Phase::kStopping) record_.stopping_since = context_.now();
   if (to >= Phase::kStopping) starter_.cancel_pulls();
   if (to == Phase::kEnded) {
+    ended_at_ = context_.now();
     for (const ContainerState& state : record_.containers)
       dependencies_.images.mark_used(state.image_id);
   }

@@ -100,6 +100,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   bool is_in_transit() const;
   bool is_starting() const;
   Mono status_not_before() const;
+  bool holds_final_status();
 
   // --- Phases
   void move(Phase to);
@@ -133,6 +134,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   PodReporter reporter_{context_, interfaces_};
   std::optional<BootPacer::Turn> boot_turn_;  // from a reboot until its first container
   Mono starting_since_;
+  Mono ended_at_;
   bool needs_clean_up_ = false;
   bool spared_ = false;
   bool is_discarded_ = false;

@@ -47,10 +47,23 @@ TEST_F(StoppingTest, APodLeavesTheApiOnlyAfterItsShimHasEnded) {
   cluster_.remove(api::kPod, "default", "web", 1);
   run(seconds(30));
   ASSERT_TRUE(has_order("end"));
-  EXPECT_TRUE(status());
+  EXPECT_EQ(status()["phase"].string(), "Running");  // A second deletion would remove an ended Pod.
   sandboxes_.delays_ends = false;
   settle();
   EXPECT_FALSE(status());
+}
+
+TEST_F(StoppingTest, AFinishedPodIsReportedAfterItsShimHasEndedOrHangs) {
+  start();
+  load_busybox();
+  cluster_.put(api::kPod, join({kWeb, "  restartPolicy: Never\n"}));
+  run(seconds(1));
+  sandboxes_.delays_ends = true;
+  sandboxes_.exit("web-0", 0);
+  run(seconds(9));
+  EXPECT_EQ(status()["phase"].string(), "Running");  // Servers remove an ended Pod at once.
+  run(seconds(2));
+  EXPECT_EQ(status()["phase"].string(), "Succeeded");
 }
 
 TEST_F(StoppingTest, TheHookOfAnUnhealthyContainerHasTheTimeOfItsProbe) {
