@@ -295,15 +295,23 @@ void Autoscaling::scale_to(int64_t replicas, const std::string& reason) {
   remember_scaling(now_, spec(), memory_, target_.replicas, replicas);
 }
 
+// Null if there is nothing to do. A namespace that is being deleted loses its workloads anyway.
+api::ObjectRef active_autoscaler(const api::State& state, const api::Key& key) {
+  const api::ObjectRef ns = state.get(api::kNamespace, {}, key.ns);
+  if (ns && ns->deleting()) return {};
+  api::ObjectRef scaler = state.get(api::kHorizontalPodAutoscaler, key.ns, key.name);
+  return scaler && !scaler->deleting() ? scaler : api::ObjectRef();
+}
+
 Result<api::Plan> plan_autoscaler(const Now& now, const api::Key& key) {
-  const api::ObjectRef object = now.state.get(api::kHorizontalPodAutoscaler, key.ns, key.name);
-  if (!object || object->deleting() || now.memories == nullptr) return api::Plan{};
+  const api::ObjectRef object = active_autoscaler(now.state, key);
+  if (!object || now.memories == nullptr) return api::Plan{};
   return Autoscaling(now, object, now.memories->of(key)).plan();
 }
 
 void read_target_pods(const Now& now, const api::Key& key, ReadAhead& pods) {
-  const api::ObjectRef scaler = now.state.get(api::kHorizontalPodAutoscaler, key.ns, key.name);
-  if (!scaler || scaler->deleting()) return;
+  const api::ObjectRef scaler = active_autoscaler(now.state, key);
+  if (!scaler) return;
   if (const auto selector = selector_of_target(now.state, *scaler))
     read_selected_pods(now, key.ns, *selector, pods);
 }
