@@ -35,6 +35,8 @@ class Backoff {
     return fresh.delay_;
   }
 
+  friend constexpr bool operator==(const Backoff&, const Backoff&) = default;
+
  private:
   Duration first_;
   Duration max_;

@@ -4,7 +4,7 @@ import json
 import re
 
 import examples
-from cluster import Broken
+from cluster import PATIENCE_SECONDS, Broken
 from fields import ITEM, Builder, Repairs, shape_of
 from verdicts import FACTOR, Failed, NotExercised, check_growth, message_of, named_limit
 
@@ -232,7 +232,11 @@ class Subject:
             progress = self.progress(url)
             return None if AWAITS_OWN_CLAIM in (progress or "") else progress
 
-        return self.cluster.wait_for("a Pod to run, or a warning", final_progress, 3, "the daemons became idle before")
+        # The daemons are idle while an init container runs, so a Pod with many of them gets all the time that it needs.
+        with self.cluster.not_counted():
+            has_many_init_containers = any(len(each["spec"].get("initContainers", [])) > 16 for each in self.pods())
+        seconds = PATIENCE_SECONDS if has_many_init_containers else 3
+        return self.cluster.wait_for("a Pod to run, or a warning", final_progress, seconds, "the daemons became idle before")
 
     def remove(self, url):
         request = self.cluster.request
@@ -287,12 +291,7 @@ class Subject:
         def scaled(size):
             return {field: -(-full * (top // FACTOR + 1 if field in acted_on else size) // top) for field, full in sizes.items()}
 
-        if [field.path[-1] for field in sizes] == ["initContainers"]:
-            # They run one after another, so only the request is free of the product that ACTED_ON_SINGLY allows.
-            _, growth = check_growth(self.cluster, lambda size: self.dry_run(scaled(size), repairs), top)
-            progress = self.live(sizes, repairs)
-        else:
-            progress, growth = check_growth(self.cluster, lambda size: self.live(scaled(size), repairs), top)
+        progress, growth = check_growth(self.cluster, lambda size: self.live(scaled(size), repairs), top)
         if acted_on:
             self.live(sizes, repairs)
         return {"growth": round(growth, 1)} | ({} if progress == "running" else {"stopped": progress})

@@ -201,7 +201,7 @@ bool Decider::init_phase() {
     if (init_done(specs_[i], state(i))) continue;
     keep_sidecars(i);
     const ContainerState& at = state(i);
-    if (at.run == RunState::kTerminated && !will_restart(pod_, i, at))
+    if (at.run == RunState::kTerminated && !will_restart(pod_, specs_[i], at))
       move(Phase::kStopping);
     else if (!at.alive())
       consider_start(i);
@@ -233,7 +233,7 @@ void Decider::main_phase() {
     }
     if (specs_[i].ephemeral) continue;
     const ContainerState& at = state(i);
-    const bool over = at.run == RunState::kTerminated && !will_restart(pod_, i, at);
+    const bool over = at.run == RunState::kTerminated && !will_restart(pod_, specs_[i], at);
     any_left = any_left || !over;
     if (!over && !at.alive()) consider_start(i);
   }
@@ -309,17 +309,14 @@ Mono stop_deadline(json::Node pod, const PodRecord& record, size_t container, Mo
   return std::min(own, std::max(told, std::clamp(told + kGraceMin, by, by + kGraceMin)));
 }
 
-bool will_restart(json::Node pod, size_t container, const ContainerState& state) {
-  const std::vector<ContainerSpec> specs = containers_of(pod);
-  if (container >= specs.size() || !state.ended) return true;
-  if (specs[container].sidecar) return true;
-  if (specs[container].ephemeral) return false;
+bool will_restart(json::Node pod, const ContainerSpec& spec, const ContainerState& state) {
+  if (!state.ended || spec.sidecar) return true;
+  if (spec.ephemeral) return false;
   if (state.again) return true;
   const bool failed = state.ended->exit_code != 0;
-  if (specs[container].init && !failed) return false;
-  if (matching_rule(specs[container].node, state.ended->exit_code) != RestartRule::kNone)
-    return true;
-  switch (restart_policy(pod, specs[container].node)) {
+  if (spec.init && !failed) return false;
+  if (matching_rule(spec.node, state.ended->exit_code) != RestartRule::kNone) return true;
+  switch (restart_policy(pod, spec.node)) {
     case RestartPolicy::kAlways:
       return true;
     case RestartPolicy::kOnFailure:
@@ -335,7 +332,7 @@ bool has_finished(json::Node pod, const PodRecord& record) {
   for (size_t i = 0; i < specs.size(); ++i) {
     if (specs[i].ephemeral) continue;
     const ContainerState& at = record.containers[i];
-    const bool is_final = at.ended && !will_restart(pod, i, at);
+    const bool is_final = at.ended && !will_restart(pod, specs[i], at);
     if (!specs[i].init && !is_final) return false;
     if (specs[i].init && is_final && at.ended->exit_code != 0 &&
         restart_policy(pod) == RestartPolicy::kNever)

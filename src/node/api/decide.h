@@ -13,6 +13,7 @@
 #include "base/time.h"
 #include "json/tree.h"
 #include "node/api/record.h"
+#include "node/api/spec.h"
 
 namespace coracle::node {
 
@@ -52,7 +53,7 @@ Decision decide(json::Node pod, const PodRecord& record, Mono now);
 // When a container that was told to stop has had its time.
 Mono stop_deadline(json::Node pod, const PodRecord& record, size_t container, Mono told);
 // Whether a terminated container will be started again under the pod's rules.
-bool will_restart(json::Node pod, size_t container, const ContainerState& state);
+bool will_restart(json::Node pod, const ContainerSpec& spec, const ContainerState& state);
 // A new sandbox would have nothing to run: all containers have ended for good, or an init container
 // of a Pod that never restarts has failed.
 bool has_finished(json::Node pod, const PodRecord& record);

@@ -46,7 +46,7 @@ bool may_move(Phase from, Phase to) {
   return (kMoves[static_cast<size_t>(from)] & bit(to)) != 0;
 }
 
-std::string PodRecord::ips() const {
+std::string PodState::ips() const {
   const std::optional<Ip>& first = ip ? ip : last_ip;
   if (!first) return {};
   return ip6 ? join({first->text(), ",", ip6->text()}) : first->text();

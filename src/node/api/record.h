@@ -58,6 +58,7 @@ struct Termination {
   Wall started;
   Wall finished;
   std::string runtime_id = {};  // as in ContainerState
+  friend bool operator==(const Termination&, const Termination&) = default;
 };
 
 struct ContainerState {
@@ -100,6 +101,7 @@ struct ContainerState {
   bool killed = false;
   std::optional<std::string> pod_resources;  // those of the Pod that are in force for it
 
+  friend bool operator==(const ContainerState&, const ContainerState&) = default;
   bool alive() const { return run == RunState::kStarting || run == RunState::kRunning; }
   std::string id() const { return name + "-" + std::to_string(attempt); }
   std::string directory() const { return layer.empty() ? id() : layer; }  // of its bundle
@@ -112,7 +114,8 @@ struct ResizeState {
   std::string message;
 };
 
-struct PodRecord {
+// All of a PodRecord but its containers.
+struct PodState {
   std::string uid;
   std::string ns;
   std::string name;
@@ -120,9 +123,8 @@ struct PodRecord {
   std::optional<Ip> ip;
   std::optional<Ip> ip6;  // beside an IPv4 `ip`, if the sandbox was made with one
   Wall started;
-  std::string since;  // the same by the timer's clock, behind the boot that it counts from
-  std::vector<ContainerState> containers;  // parallel to containers_of(pod)
-  bool failed = false;                     // by the agent's decision: status.reason and message
+  std::string since;    // the same by the timer's clock, behind the boot that it counts from
+  bool failed = false;  // by the agent's decision: status.reason and message
   std::string reason;
   std::string message;
   std::string resources;      // spec.resources in force, as JSON; empty: as in the spec
@@ -145,6 +147,11 @@ struct PodRecord {
 
   // As status.podIPs, "10.42.0.5" or "10.42.0.5,fd42::5"; empty: it has none yet.
   std::string ips() const;
+};
+
+struct PodRecord : PodState {
+  std::vector<ContainerState> containers;  // parallel to containers_of(pod)
+
   ContainerState* find(std::string_view container);
   const ContainerState* find(std::string_view container) const;
 };

@@ -9,13 +9,13 @@ namespace coracle::node {
 
 std::vector<ContainerSpec> containers_of(json::Node pod) {
   std::vector<ContainerSpec> all;
-  for (const json::Node node : pod["spec"]["initContainers"]) {
-    all.push_back({node, true, node["restartPolicy"].string() == "Always"});
-  }
+  all.reserve(pod["spec"]["initContainers"].size() + pod["spec"]["containers"].size());
+  for (const json::Node node : pod["spec"]["initContainers"])
+    all.push_back({node, true, node["restartPolicy"].string() == "Always", false, all.size()});
   for (const json::Node node : pod["spec"]["containers"])
-    all.push_back({node});
+    all.push_back({node, false, false, false, all.size()});
   for (const json::Node node : pod["spec"]["ephemeralContainers"])
-    all.push_back({node, false, false, true});
+    all.push_back({node, false, false, true, all.size()});
   return all;
 }
 

@@ -17,6 +17,7 @@ struct ContainerSpec {
   bool init = false;
   bool sidecar = false;    // an init container with restartPolicy Always
   bool ephemeral = false;  // added to the running pod, started once
+  size_t index = 0;        // in containers_of()
   std::string_view name() const { return node["name"].string(); }
 };
 

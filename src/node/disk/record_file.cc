@@ -13,6 +13,10 @@ namespace {
 constexpr size_t kRecordBlockBytes = 4096;
 constexpr const char* kDeferredRecord = "/deferred-record";
 
+std::string deferred_head(uint32_t checksum, Deferred extent) {
+  return join({std::to_string(checksum), extent == Deferred::kWhole ? "\n" : " changes\n"});
+}
+
 class RecordSyncJob final : public port::Job {
  public:
   RecordSyncJob(port::Disk& disk, std::string directory)
@@ -59,9 +63,10 @@ uint32_t record_checksum(std::string_view text) {
 Result<> defer_record(port::Disk& disk,
                       const std::string& run_directory,
                       uint32_t replaced_checksum,
+                      Deferred extent,
                       std::string_view text) {
   return write_record_file(disk, run_directory + kDeferredRecord,
-                           join({std::to_string(replaced_checksum), "\n", text}),
+                           join({deferred_head(replaced_checksum, extent), text}),
                            Writeback::kLater);
 }
 
@@ -69,13 +74,22 @@ void remove_deferred_record(port::Disk& disk, const std::string& run_directory) 
   static_cast<void>(disk.remove(run_directory + kDeferredRecord));
 }
 
-Result<std::string> read_pod_record(port::Disk& disk,
-                                    const std::string& data_directory,
-                                    const std::string& run_directory) {
-  std::string text = TRY(disk.read_file(data_directory + "/record.json"));
+Result<PodRecord> read_pod_record(port::Disk& disk,
+                                  const std::string& data_directory,
+                                  const std::string& run_directory) {
+  const std::string text = TRY(disk.read_file(data_directory + "/record.json"));
   const Result<std::string> deferred = disk.read_file(run_directory + kDeferredRecord);
-  const std::string head = std::to_string(record_checksum(text)) + "\n";
-  return deferred && deferred->starts_with(head) ? deferred->substr(head.size()) : text;
+  if (!deferred) return parse_record(text);
+  const uint32_t checksum = record_checksum(text);
+  const std::string_view newer = std::string_view(*deferred).substr(deferred->find('\n') + 1);
+  if (deferred->starts_with(deferred_head(checksum, Deferred::kWhole))) return parse_record(newer);
+  PodRecord record = TRY(parse_record(text));
+  if (!deferred->starts_with(deferred_head(checksum, Deferred::kChangedContainers))) return record;
+  PodRecord changes = TRY(parse_record(newer));
+  for (ContainerState& changed : changes.containers) {
+    if (ContainerState* state = record.find(changed.name)) *state = std::move(changed);
+  }
+  return record;
 }
 
 }  // namespace coracle::node

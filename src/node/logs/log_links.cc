@@ -65,19 +65,23 @@ Result<bool> move_logs(const NodeFiles& files, const std::string& uid) {
 
 using ContainerLinks = std::map<std::string, std::string>;  // targets by file name
 
-// Afterwards `wanted` are the only links in containers/ that lead into pods/<pod_link>.
+// Afterwards `wanted` are the only links in containers/ that lead into pods/<pod_link>, or
+// into its subdirectory `container` if that is not empty.
 Result<> set_container_links(const NodeFiles& files,
                              port::Tree& links,
                              std::string_view pod_link,
+                             std::string_view container,
                              const ContainerLinks& wanted) {
   std::vector<std::string_view> parts = split(pod_link, '_');
   parts.resize(2);
-  const std::string start = join({parts[1], "_", parts[0], "_"}).substr(0, kLinkStemBytesMax);
+  const std::string start =
+      join({parts[1], "_", parts[0], "_", container}).substr(0, kLinkStemBytesMax);
   const std::string directory = join({files.log_link_directory, "/pods/", pod_link, "/"});
+  const std::string own = container.empty() ? directory : join({directory, container, "/"});
   for (const std::string& name : entries_of(links, "containers")) {
     if (!name.starts_with(start) || wanted.contains(name)) continue;
     const Result<std::string> target = links.read_link("containers/" + name);
-    if (target && target->starts_with(directory)) TRY(links.remove("containers/" + name));
+    if (target && target->starts_with(own)) TRY(links.remove("containers/" + name));
   }
   for (const auto& [name, target] : wanted)
     TRY(ensure_link(links, directory + target, "containers/" + name));
@@ -103,7 +107,8 @@ Result<> make_links(const NodeFiles& files, port::Tree& links, const PodRecord& 
     if (state.before) add(state.before->attempt, state.before->runtime_id);
     if (state.run != RunState::kWaiting) add(state.attempt, state.runtime_id);
   }
-  return set_container_links(files, links, pod_link, wanted);
+  const std::string only = record.containers.size() == 1 ? record.containers.front().name : "";
+  return set_container_links(files, links, pod_link, only, wanted);
 }
 
 // Only links into this daemon's data directory: another daemon or a kubelet may use /var/log, too.
@@ -115,7 +120,7 @@ void remove_link_of(const NodeFiles& files,
   if (!target || (*target != join({all_logs_directory(files), "/", uid}) &&
                   *target != join({all_log_buffers_directory(files), "/", uid})))
     return;
-  if (set_container_links(files, links, pod_link, {}))
+  if (set_container_links(files, links, pod_link, {}, {}))
     static_cast<void>(links.remove("pods/" + pod_link));
 }
 

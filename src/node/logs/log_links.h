@@ -27,7 +27,8 @@ std::string bare_container_id(const PodRecord& record,
                               int64_t attempt,
                               std::string_view runtime_id);
 
-// Before a container starts, when a CRI runtime has named it, and for an adopted Pod.
+// Before a container starts, when a CRI runtime has named it, and for an adopted Pod. If `record`
+// has only one container, the links of the others stay.
 void link_logs(const NodeFiles& files, const PodRecord& record);
 // Where the files are on the data disk.
 std::vector<std::string> log_directories(const NodeFiles& files, const std::string& uid);

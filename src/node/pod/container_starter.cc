@@ -182,8 +182,11 @@ void ContainerStarter::finish_start(size_t index, json::Node pod, PreparedStart 
                         "\" is unknown; SIGTERM is used instead"}),
                   state.name);
   context_.event("Created", "Container created", state.name);
-  const auto link = [files = node_.files(), record = record_, index] {
-    const ContainerState& started = record.containers[index];
+  // A restart may move the logs of all containers into memory.
+  const auto link = [files = node_.files(),
+                     record = state.before ? record_ : PodRecord{record_, {state}},
+                     name = state.name] {
+    const ContainerState& started = *record.find(name);
     if (started.layer.empty() && started.before) remove_old_logs(files, record.uid, started);
     link_logs(files, record);
     return true;

@@ -47,7 +47,7 @@ void ContainerTracker::on_status(const ContainerStatus& now) {
   std::erase(unconfirmed_, now.id);
   for (size_t i = 0; i < record_.containers.size(); ++i) {
     ContainerState& state = record_.containers[i];
-    if (state.id() != now.id) continue;
+    if (!now.id.starts_with(state.name) || state.id() != now.id) continue;
     if (!state.alive())
       break;  // known to be over: the shim was asked to forget it and did not hear
     if (!now.runtime_id.empty()) {

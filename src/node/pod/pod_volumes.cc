@@ -81,7 +81,14 @@ bool PodVolumes::are_ready(const PreparedVolumes& volumes, json::Node pod) {
 }
 
 SetupRequest PodVolumes::setup_request(json::Node pod) const {
-  return {node_, pod, record_, context_.place(), tokens_.all(), node_volumes_.mounted(record_.uid)};
+  const std::string_view text = pod == context_.tree()->root ? context_.object->text() : "";
+  return {node_,
+          pod,
+          text,
+          record_,
+          context_.place(),
+          tokens_.all(),
+          node_volumes_.mounted(record_.uid)};
 }
 
 void PodVolumes::on_tokens(bool ok, std::string_view why) {

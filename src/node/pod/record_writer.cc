@@ -14,6 +14,7 @@
 namespace coracle::node {
 namespace {
 
+constexpr size_t kDeferredContainersMax = 16;
 constexpr Duration kDeferralMax = minutes(6 * 60);
 
 // All that stays the same while a container fails again and again in the same way.
@@ -57,7 +58,8 @@ bool RecordWriter::is_looping(json::Node pod, size_t container) const {
   if (state.running_since && state.alive())
     return around_.ports.clock.now() - *state.running_since < kLogBufferAgeMax;
   return state.run == RunState::kStarting ||
-         (state.run == RunState::kTerminated && will_restart(pod, container, state));
+         (state.run == RunState::kTerminated &&
+          will_restart(pod, containers_of(pod)[container], state));
 }
 
 RecordWriter::Loops RecordWriter::find_loops(const api::ObjectRef& pod) const {
@@ -78,9 +80,41 @@ RecordWriter::Loops RecordWriter::find_loops(const api::ObjectRef& pod) const {
   return loops;
 }
 
+// False: the whole record must be written. Doing that for each init container would be quadratic.
+bool RecordWriter::defer_changes(const api::ObjectRef& pod) {
+  const size_t count = record_.containers.size();
+  if (count <= kDeferredContainersMax || !pod || is_initialized(trees_.get(pod)->root, record_)) {
+    base_.reset();
+    return false;
+  }
+  PodRecord changes{record_, {}};
+  const bool has_base = base_ && base_->containers.size() == count &&
+                        record_text(changes) == record_text({*base_, {}});
+  for (size_t i = 0; has_base && i < count; ++i) {
+    if (record_.containers[i] != base_->containers[i])
+      changes.containers.push_back(record_.containers[i]);
+  }
+  if (!has_base || changes.containers.size() > kDeferredContainersMax) {
+    base_ = record_;
+    return false;
+  }
+  std::string text = record_text(changes);
+  if (text == saved_) return true;
+  saved_ = std::move(text);
+  is_deferred_ = true;
+  const auto write = [&disk = around_.disk, directory = around_.pod_run_directory(record_.uid),
+                      replaced = disk_checksum_, changed = saved_] {
+    return defer_record(disk, directory, replaced, Deferred::kChangedContainers, changed)
+        .has_value();
+  };
+  jobs_.run(write, [this](bool is_written) { on_saved(is_written); });
+  return true;
+}
+
 void RecordWriter::save(const api::ObjectRef& pod) {
-  std::string text = record_text(record_);
   Loops loops = find_loops(pod);
+  if (defer_changes(loops.key.empty() ? pod : api::ObjectRef())) return;
+  std::string text = record_text(record_);
   if (text == saved_ && loops.key == disk_key_) return;
   // Between two containers: then the disk has a crash together with its log.
   const Mono now = around_.ports.clock.now();
@@ -97,6 +131,7 @@ void RecordWriter::save(const api::ObjectRef& pod) {
 void RecordWriter::flush() {
   if (!std::exchange(is_deferred_, false) && !(jobs_.is_isolated() && jobs_.is_pending())) return;
   jobs_.end_isolation();
+  if (std::exchange(base_, std::nullopt)) saved_ = record_text(record_);
   if (!saved_.empty()) submit();
 }
 
@@ -108,17 +143,20 @@ void RecordWriter::submit() {
   if (!is_deferred_) disk_checksum_ = record_checksum(saved_);
   const auto write = [files = around_.files(), record = record_, text = saved_, writeback,
                       is_deferred = is_deferred_, replaced = disk_checksum_] {
-    if (is_deferred &&
-        defer_record(files.disk, files.pod_run_directory(record.uid), replaced, text))
+    if (is_deferred && defer_record(files.disk, files.pod_run_directory(record.uid), replaced,
+                                    Deferred::kWhole, text))
       return true;
     return write_to_disk(files, record, text, writeback) && !is_deferred;
   };
-  // If the disk does not hold what was expected, the next save writes the whole record to it.
-  jobs_.run(write, [this](bool is_as_expected) {
-    if (is_as_expected) return;
-    saved_.clear();
-    disk_key_.clear();
-  });
+  jobs_.run(write, [this](bool is_as_expected) { on_saved(is_as_expected); });
+}
+
+// If the disk does not hold what was expected, the next save writes the whole record to it.
+void RecordWriter::on_saved(bool is_as_expected) {
+  if (is_as_expected) return;
+  saved_.clear();
+  disk_key_.clear();
+  base_.reset();
 }
 
 }  // namespace coracle::node

@@ -2,6 +2,8 @@
 // Saves a Pod's record, in a job. A change that is only one more round of a crash loop is deferred:
 // it goes to the run directory, where the next daemon finds it, and reaches the data disk with the
 // next other change, or after six hours. So do the logs of that round.
+// While a Pod with many containers is initialized, the few that have changed are deferred too. A
+// power cut, which loses them, makes the init containers start over anyway.
 #pragma once
 
 #include <string>
@@ -33,7 +35,9 @@ class RecordWriter {
   };
   Loops find_loops(const api::ObjectRef& pod) const;
   bool is_looping(json::Node pod, size_t container) const;
+  bool defer_changes(const api::ObjectRef& pod);
   void submit();
+  void on_saved(bool is_as_expected);
 
   NodeContext& around_;
   PodTreeCache& trees_;
@@ -45,6 +49,7 @@ class RecordWriter {
   uint32_t disk_checksum_ = 0;  // of the text on the data disk
   std::string disk_key_;
   Mono flush_at_;
+  std::optional<PodRecord> base_;  // as on the data disk, while changed containers are deferred
 };
 
 }  // namespace coracle::node

@@ -78,7 +78,8 @@ bool PodResizer::is_resized(json::Node pod) {
   for (size_t i = 0; i < specs.size(); ++i) {
     ContainerState& state = record_.containers[i];
     has_started = has_started || state.alive() || state.ended;
-    if (specs[i].ephemeral || !(state.alive() || (state.ended && will_restart(pod, i, state))))
+    if (specs[i].ephemeral ||
+        !(state.alive() || (state.ended && will_restart(pod, specs[i], state))))
       continue;
     const std::string wanted = resources_text(specs[i].node);
     if (state.resources.empty()) state.resources = wanted;  // started by an older daemon

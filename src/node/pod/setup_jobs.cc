@@ -16,14 +16,23 @@
 namespace coracle::node {
 namespace {
 
+// The start of a container needs only its own state, and those of the containers that run.
+PodRecord excerpt_for(std::string_view container, const PodRecord& record) {
+  PodRecord excerpt{record, {}};
+  for (const ContainerState& state : record.containers) {
+    if (state.alive() || state.name == container) excerpt.containers.push_back(state);
+  }
+  return excerpt;
+}
+
 class SetupJob : public port::Job {
  protected:
-  explicit SetupJob(const SetupRequest& request)
+  explicit SetupJob(const SetupRequest& request, std::string_view container = {})
       : Job(port::IfCancelled::kSkip),
         files_(request.around.files()),
         state_(*this, request.around.client.state()),
-        pod_text_(json::write(request.pod)),
-        record_(request.record),
+        pod_text_(request.pod_text.empty() ? json::write(request.pod) : request.pod_text),
+        record_(excerpt_for(container, request.record)),
         place_(request.place),
         tokens_(request.tokens),
         mounted_(request.mounted),
@@ -143,7 +152,7 @@ class StartJob final : public SetupJob {
            const Images& images,
            PreparedStart start,
            StartJobListener& listener)
-      : SetupJob(request),
+      : SetupJob(request, start.container),
         start_(std::move(start)),
         id_(join({start_.container, "-", std::to_string(start_.attempt)})),
         facts_(start_facts(request, images, start_, id_)),

@@ -62,6 +62,7 @@ class StartJobListener {
 struct SetupRequest {
   NodeContext& around;
   json::Node pod;
+  std::string_view pod_text;  // the same; empty if it has not been written yet
   const PodRecord& record;
   Place place;
   const std::vector<TokenText>& tokens;

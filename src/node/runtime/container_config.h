@@ -38,7 +38,7 @@ struct StartContext {
   const StartFacts& facts;
   json::Node pod;
   const ContainerSpec& container;
-  const PodRecord& record;
+  const PodRecord& record;  // It may lack other containers that do not run.
   const Image& image;
   const ContainerImages& images;  // includes those of image volumes
   std::string id;                 // "<name>-<attempt>"

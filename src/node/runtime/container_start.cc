@@ -130,9 +130,9 @@ Result<PreparedBundle> Starter::run() {
 }
 
 std::string Starter::stage(const std::string& source, IdMapping mapping) {
-  const auto index = c_.record.find(c_.container.name()) - c_.record.containers.data();
-  return stage_mount(pins_, join({std::to_string(index), ".", std::to_string(c_.attempt)}), source,
-                     mapping);
+  return stage_mount(pins_,
+                     join({std::to_string(c_.container.index), ".", std::to_string(c_.attempt)}),
+                     source, mapping);
 }
 
 Result<> Starter::check_recursive_read_only(std::vector<BindMount>& all) {
@@ -165,10 +165,9 @@ Result<std::string> Starter::lower_option(const Image& image, std::string_view m
     if (layer.starts_with(kStagingDirectory)) continue;  // an overlay takes each directory once
     std::ranges::replace(layers, layer, stage(layer, IdMapping::kApply));
   }
-  const auto index = c_.record.find(c_.container.name()) - c_.record.containers.data();
   return lower_directories(
       files_.disk, layers,
-      {files_.pod_directory(uid_) + "/sandbox", join({std::to_string(index), mount})});
+      {files_.pod_directory(uid_) + "/sandbox", join({std::to_string(c_.container.index), mount})});
 }
 
 Result<> Starter::mount_root(const std::string& bundle) {

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include <set>
+
+#include "node/disk/record_file.h"
+#include "tests/unit/node/agent_fixture.h"
+
+namespace coracle::node {
+namespace {
+
+constexpr size_t kInitContainers = 60;
+
+class ManyInitContainersTest : public AgentTest {
+ protected:
+  void SetUp() override {
+    start();
+    load_busybox();
+    std::string pod =
+        "metadata: {name: web, namespace: default}\n"
+        "spec:\n  nodeName: gw-1\n  containers: [{name: web, image: busybox}]\n"
+        "  initContainers:\n";
+    for (size_t i = 0; i < kInitContainers; ++i)
+      pod += join({"  - {name: i", std::to_string(i), ", image: busybox}\n"});
+    cluster_.put(api::kPod, pod);
+    run(seconds(1));
+    uid_ = cluster_.state().get(api::kPod, "default", "web")->uid();
+  }
+  void finish(size_t index) {
+    sandboxes_.exit(join({"i", std::to_string(index), "-0"}), 0);
+    run(milliseconds(200));
+  }
+  std::string on_data_disk() {
+    port::Disk& disk = machine_.disk();
+    return *disk.read_file(join({"/data/pods/", uid_, "/record.json"}));
+  }
+  static size_t finished(const Result<PodRecord>& record) {
+    return static_cast<size_t>(
+        std::ranges::count(record->containers, RunState::kTerminated, &ContainerState::run));
+  }
+
+  std::string uid_;
+};
+
+TEST_F(ManyInitContainersTest, TheWholeRecordIsRarelyWrittenAndANewDaemonStillFindsEachChange) {
+  std::set<std::string> texts;
+  for (size_t i = 0; i < kInitContainers - 1; ++i) {
+    finish(i);
+    texts.insert(on_data_disk());
+    ASSERT_EQ(finished(read_pod_record(machine_.disk(), "/data/pods/" + uid_, "/run/pods/" + uid_)),
+              i + 1);
+  }
+  EXPECT_LE(texts.size(), kInitContainers / 10);
+  finish(kInitContainers - 1);
+  EXPECT_EQ(finished(parse_record(on_data_disk())), kInitContainers);
+}
+
+TEST_F(ManyInitContainersTest, ADaemonThatStopsWritesTheWholeRecord) {
+  for (size_t i = 0; i < 3; ++i)
+    finish(i);
+  ASSERT_EQ(finished(parse_record(on_data_disk())), 0u);
+  stop_agent();
+  EXPECT_EQ(finished(parse_record(on_data_disk())), 3u);
+  start();
+  finish(3);
+  EXPECT_EQ(sandboxes_.only().starts.size(), 5u);
+}
+
+}  // namespace
+}  // namespace coracle::node
