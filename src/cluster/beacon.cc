@@ -28,10 +28,10 @@ uint64_t cluster_of(std::string_view authority_pem) {
 
 }  // namespace
 
-Beacon::Beacon(const BeaconOptions& options, port::Links& links, BeaconListener& listener)
+Beacon::Beacon(const BeaconOptions& options, port::Links& links, BeaconCallback on_found)
     : options_(options),
       links_(links),
-      listener_(listener) {
+      on_found_(std::move(on_found)) {
   use_authorities(options.authority_pem);
 }
 
@@ -45,8 +45,8 @@ void Beacon::use_authorities(std::string_view bundle) {
 Result<std::unique_ptr<Beacon>> Beacon::open(const BeaconOptions& options,
                                              port::DatagramNetwork& network,
                                              port::Links& links,
-                                             BeaconListener& listener) {
-  std::unique_ptr<Beacon> beacon(new Beacon(options, links, listener));
+                                             BeaconCallback on_found) {
+  std::unique_ptr<Beacon> beacon(new Beacon(options, links, std::move(on_found)));
   const uint16_t port = options.member != 0 ? api::kMemberPort : uint16_t{0};
   beacon->socket_ =
       TRY(network.bind({any_address(options.is_ip6).text(), port}, *beacon).with("beacon"));
@@ -122,7 +122,7 @@ void Beacon::on_datagram(std::string_view bytes, const port::Endpoint& from) {
   if (what == kCall && options_.member != 0) (void)socket_->send(text(kAnswer, cluster), from);
   const uint32_t port = options_.member != 0 ? peer_port : api_port;
   if (member == 0 || port == 0 || port > UINT16_MAX) return;
-  listener_.on_found(member, {from.host, static_cast<uint16_t>(port)});
+  on_found_(member, {from.host, static_cast<uint16_t>(port)});
 }
 
 }  // namespace coracle::cluster

@@ -8,18 +8,14 @@
 #include <string>
 #include <vector>
 
+#include "base/callback.h"
 #include "port/datagrams.h"
 #include "port/links.h"
 
 namespace coracle::cluster {
 
-class BeaconListener {
- public:
-  virtual void on_found(uint64_t member, const port::Endpoint& server) = 0;
-
- protected:
-  ~BeaconListener() = default;
-};
+// Receives the ID and the address of a server that has answered.
+using BeaconCallback = Callback<uint64_t, const port::Endpoint&>;
 
 // Answers the other datagrams that arrive at a server's port.
 class DatagramResponder {
@@ -54,13 +50,13 @@ class Beacon final : port::DatagramEvents {
   static Result<std::unique_ptr<Beacon>> open(const BeaconOptions& options,
                                               port::DatagramNetwork& network,
                                               port::Links& links,
-                                              BeaconListener& listener);
+                                              BeaconCallback on_found);
   void use_authorities(std::string_view bundle);
   void use_responder(DatagramResponder* responder) { responder_ = responder; }
   void call();  // answers come as on_found
 
  private:
-  Beacon(const BeaconOptions& options, port::Links& links, BeaconListener& listener);
+  Beacon(const BeaconOptions& options, port::Links& links, BeaconCallback on_found);
   void on_datagram(std::string_view bytes, const port::Endpoint& from) override;
   void pass_to_responder(std::string_view bytes, const port::Endpoint& from);
   std::string text(char what, uint64_t cluster) const;
@@ -68,7 +64,7 @@ class Beacon final : port::DatagramEvents {
   const BeaconOptions options_;
   std::vector<uint64_t> clusters_;  // one for each CA
   port::Links& links_;
-  BeaconListener& listener_;
+  BeaconCallback on_found_;
   DatagramResponder* responder_ = nullptr;
   std::unique_ptr<port::Datagrams> socket_;
 };

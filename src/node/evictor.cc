@@ -185,7 +185,7 @@ void Evictor::walk() {
       parts.push_back(std::move(part));
   }
   walk_began_ = now;
-  measure_footprints(around_, jobs_, std::move(parts), *this);
+  measure_footprints(around_, jobs_, std::move(parts), {this, &Evictor::on_footprints});
 }
 
 void Evictor::on_footprints(const Footprints& footprints) {

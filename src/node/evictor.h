@@ -21,7 +21,7 @@
 
 namespace coracle::node {
 
-class Evictor final : FootprintListener {
+class Evictor final {
  public:
   Evictor(NodeContext& around,
           const NodeHealth& health,
@@ -42,7 +42,7 @@ class Evictor final : FootprintListener {
   std::string refusal(json::Node pod) const;
 
  private:
-  void on_footprints(const Footprints& footprints) override;
+  void on_footprints(const Footprints& footprints);
   Supplies supplies() const;
   std::vector<Shortage> find_shortages() const;
   void walk();

@@ -70,12 +70,12 @@ KubeletAuth::KubeletAuth(api::Client& client,
                          port::Clock& clock,
                          budget::Pool& reviews,
                          AuthOptions options,
-                         Listener& listener)
+                         DecisionCallback on_decision)
     : client_(client),
       clock_(clock),
       reviews_(reviews),
       options_(std::move(options)),
-      listener_(listener) {}
+      on_decision_(std::move(on_decision)) {}
 
 void KubeletAuth::check(http::Request&& request, http::Response& response) {
   Check check{std::move(request), &response};
@@ -197,8 +197,8 @@ void KubeletAuth::remember(const Check& check, Duration life) {
 void KubeletAuth::decide(const Check& check, const Result<>& decision) {
   if (check.response == nullptr) return;
   check.response->hold(0);
-  listener_.on_decision(check.request, *check.response,
-                        decision ? check.response->vouch(check.owner) : decision);
+  on_decision_(check.request, *check.response,
+               decision ? check.response->vouch(check.owner) : decision);
 }
 
 void KubeletAuth::on_answer(uint64_t token, Result<api::ObjectRef> answer) {

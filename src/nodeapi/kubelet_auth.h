@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "api/client.h"
+#include "base/callback.h"
 #include "budget/pool.h"
 #include "http/server.h"
 #include "port/clock.h"
@@ -35,22 +36,14 @@ std::vector<std::string_view> subresources_of(std::string_view path);
 
 class KubeletAuth final {
  public:
-  class Listener {
-   public:
-    // Once for each check() that is not forgotten, possibly from inside it.
-    virtual void on_decision(const http::Request& request,
-                             http::Response& response,
-                             const Result<>& decision) = 0;
-
-   protected:
-    ~Listener() = default;
-  };
+  // Once for each check() that is not forgotten, possibly from inside it.
+  using DecisionCallback = Callback<const http::Request&, http::Response&, const Result<>&>;
 
   KubeletAuth(api::Client& client,
               port::Clock& clock,
               budget::Pool& reviews,
               AuthOptions options,
-              Listener& listener);
+              DecisionCallback on_decision);
   KubeletAuth(const KubeletAuth&) = delete;
   KubeletAuth& operator=(const KubeletAuth&) = delete;
 
@@ -86,7 +79,7 @@ class KubeletAuth final {
   port::Clock& clock_;
   budget::Pool& reviews_;
   const AuthOptions options_;
-  Listener& listener_;
+  DecisionCallback on_decision_;
   std::map<uint64_t, Check> waiting_;
   std::map<std::string, Cached> cache_;
   uint64_t last_token_ = 0;

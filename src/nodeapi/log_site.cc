@@ -98,7 +98,7 @@ LogSite::LogSite(api::Client& client,
                  AuthOptions options)
     : state_(client.state()),
       budget_(budget),
-      auth_(client, clock, budget.reviews, std::move(options), *this),
+      auth_(client, clock, budget.reviews, std::move(options), {this, &LogSite::on_decision}),
       sessions_(clock, budget) {}
 LogSite::~LogSite() = default;
 

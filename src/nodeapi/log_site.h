@@ -33,7 +33,7 @@ class ClaimContentHandler : public http::Site {
   virtual bool takes(std::string_view path) const = 0;
 };
 
-class LogSite final : public http::Site, KubeletAuth::Listener {
+class LogSite final : public http::Site {
  public:
   // `client` has the Pods of this node, and may create reviews.
   LogSite(api::Client& client, port::Clock& clock, budget::Budget& budget, AuthOptions options);
@@ -60,7 +60,7 @@ class LogSite final : public http::Site, KubeletAuth::Listener {
   class Tail;
   void on_decision(const http::Request& request,
                    http::Response& response,
-                   const Result<>& decision) override;
+                   const Result<>& decision);
   Result<> begin(const http::Request& request, http::Response& response);
   void ended(http::Response& response);
 

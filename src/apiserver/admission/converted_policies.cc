@@ -14,7 +14,7 @@
 namespace coracle::apiserver {
 
 // One version after the other.
-class AdmissionPolicies::Round final : public Pending, public Conversion::Taker {
+class AdmissionPolicies::Round final : public Pending {
  public:
   Round(const AdmissionPolicies& policies,
         Parts& parts,
@@ -34,11 +34,12 @@ class AdmissionPolicies::Round final : public Pending, public Conversion::Taker 
     Texts texts;
     if (request.object) texts.push_back(api::normal_text(*request.kind, request.object));
     if (request.stored) texts.emplace_back(request.stored->text());
-    conversion_ = std::make_unique<Conversion>(parts_, *versions_.back(), *this);
+    conversion_ = std::make_unique<Conversion>(parts_, *versions_.back(),
+                                               Conversion::Done(this, &Round::on_converted));
     conversion_->ask(std::move(texts));
   }
 
-  void on_converted(Texts& texts, const Error* why) override {
+  void on_converted(Texts& texts, const Error* why) {
     const std::unique_ptr<Conversion> over = std::move(conversion_);
     const Result<> judged = why != nullptr ? Result<>(*why) : judge(texts);
     versions_.pop_back();

@@ -45,7 +45,7 @@ struct Webhooks::Configuration {
   const json::Node webhooks;
 };
 
-class Webhooks::Round final : public Pending, public Conversion::Taker, Listener {
+class Webhooks::Round final : public Pending, Listener {
  public:
   Round(Parts& parts, Exchange& exchange, const Terms& terms)
       : parts_(parts),
@@ -62,7 +62,7 @@ class Webhooks::Round final : public Pending, public Conversion::Taker, Listener
 
  private:
   void on_heard(Result<Heard> heard) override;
-  void on_converted(Texts& texts, const Error* why) override;
+  void on_converted(Texts& texts, const Error* why);
   bool next();
   bool is_due() const;
   std::string name() const;
@@ -162,7 +162,8 @@ Result<bool> Webhooks::Round::ask() {
 
 void Webhooks::Round::convert(Texts texts, const api::Kind& to) {
   ASSERT(conversion_ == nullptr && question_ == nullptr);  // one call at a time
-  conversion_ = std::make_unique<Conversion>(parts_, to, *this);
+  conversion_ =
+      std::make_unique<Conversion>(parts_, to, Conversion::Done(this, &Round::on_converted));
   conversion_->ask(std::move(texts));
 }
 

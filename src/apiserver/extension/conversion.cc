@@ -29,19 +29,19 @@ std::string_view review_version(json::Node known) {
 }
 
 // A stage that waits for one object.
-class Wait final : public Pending, Conversion::Taker {
+class Wait final : public Pending {
  public:
   using Take = Result<> (*)(Request& request, std::string text);
   Wait(Parts& parts, Exchange& exchange, const api::Kind& to, Take take)
       : parts_(parts),
         exchange_(exchange),
         take_(take),
-        conversion_(parts, to, *this) {}
+        conversion_(parts, to, {this, &Wait::on_converted}) {}
 
   void ask(std::string_view text) { conversion_.ask({std::string(text)}); }
 
  private:
-  void on_converted(Texts& texts, const Error* why) override {
+  void on_converted(Texts& texts, const Error* why) {
     parts_.pipeline.go_on(exchange_, why != nullptr
                                          ? Result<>(*why)
                                          : take_(exchange_.request, std::move(texts.front())));
@@ -112,7 +112,7 @@ void Conversion::on_heard(Result<Heard> heard) {
 }
 
 void Conversion::on_turn_end() {
-  taker_.on_converted(texts_, outcome_ ? nullptr : &outcome_.error());
+  done_(texts_, outcome_ ? nullptr : &outcome_.error());
 }
 
 // The converted objects, or why there are none.

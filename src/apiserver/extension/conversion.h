@@ -13,6 +13,7 @@
 #include "apiserver/exchange.h"
 #include "apiserver/extension/outbound.h"
 #include "apiserver/extension/webhook_call.h"
+#include "base/callback.h"
 
 namespace coracle::apiserver {
 
@@ -21,21 +22,15 @@ using Texts = std::vector<std::string>;  // objects in normal form
 // One question, about one or many objects.
 class Conversion final : Listener, port::TurnEnd {
  public:
-  class Taker {
-   public:
-    // Once, at the end of a turn; or why there are none. The Conversion may be destroyed from
-    // inside, and with it what is passed.
-    virtual void on_converted(Texts& texts, const Error* why) = 0;
+  // Once, at the end of a turn; or why there are none. The Conversion may be destroyed from
+  // inside, and with it what is passed.
+  using Done = Callback<Texts&, const Error*>;
 
-   protected:
-    ~Taker() = default;
-  };
-
-  Conversion(Parts& parts, const api::Kind& to, Taker& taker)
+  Conversion(Parts& parts, const api::Kind& to, Done done)
       : parts_(parts),
         clock_(parts.clock),
         to_(to),
-        taker_(taker),
+        done_(std::move(done)),
         wanted_(api::group_version(to)) {}
   Conversion(const Conversion&) = delete;
   Conversion& operator=(const Conversion&) = delete;
@@ -55,7 +50,7 @@ class Conversion final : Listener, port::TurnEnd {
   Parts& parts_;
   port::Clock& clock_;
   const api::Kind& to_;
-  Taker& taker_;
+  Done done_;
   const std::string wanted_;  // apiVersion
   Texts texts_;
   std::string from_;         // apiVersion of the first that is converted

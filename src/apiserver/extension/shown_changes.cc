@@ -16,7 +16,8 @@ const api::Change* ShownChanges::show(Parts& parts,
   change_ = change;
   Texts texts = {std::string(change.after->text())};
   if (change.before) texts.emplace_back(change.before->text());
-  conversion_ = std::make_unique<Conversion>(parts, as, *this);
+  conversion_ =
+      std::make_unique<Conversion>(parts, as, Conversion::Done(this, &ShownChanges::on_converted));
   conversion_->ask(std::move(texts));
   return nullptr;
 }
@@ -35,9 +36,9 @@ void ShownChanges::on_converted(Texts& texts, const Error* why) {
   const api::Kind& as = *as_;
   if (!taken) as_ = nullptr;
   phase_ = Phase::kTelling;
-  reader_.on_shown(as, taken ? nullptr : &taken.error());
+  on_shown_(as, taken ? nullptr : &taken.error());
   phase_ = Phase::kIdle;
-  reader_.on_shown(as, nullptr);
+  on_shown_(as, nullptr);
 }
 
 }  // namespace coracle::apiserver

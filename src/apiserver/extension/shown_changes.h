@@ -7,31 +7,26 @@
 
 #include "api/client.h"
 #include "apiserver/extension/conversion.h"
+#include "base/callback.h"
 
 namespace coracle::apiserver {
 
-class ShownChanges final : public Conversion::Taker {
+class ShownChanges final {
  public:
-  class Reader {
-   public:
-    // Who waits may ask again; an error: who wants `as` cannot be told.
-    virtual void on_shown(const api::Kind& as, const Error* why) = 0;
+  // Who waits may ask again; an error: who wants `as` cannot be told.
+  using ShownCallback = Callback<const api::Kind&, const Error*>;
 
-   protected:
-    ~Reader() = default;
-  };
-
-  explicit ShownChanges(Reader& reader) : reader_(reader) {}
+  explicit ShownChanges(ShownCallback on_shown) : on_shown_(std::move(on_shown)) {}
 
   // `change` itself if nothing is to be converted. Null: wait for on_shown().
   const api::Change* show(Parts& parts, const api::Change& change, const api::Kind& as);
 
  private:
   enum class Phase : uint8_t { kIdle, kAsking, kTelling };
-  void on_converted(Texts& texts, const Error* why) override;
+  void on_converted(Texts& texts, const Error* why);
   Result<> take(Texts& texts);
 
-  Reader& reader_;
+  ShownCallback on_shown_;
   Phase phase_ = Phase::kIdle;
   const api::Kind* as_ = nullptr;
   api::Change change_;  // as `as_`, once it is converted

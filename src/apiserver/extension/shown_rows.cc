@@ -85,7 +85,8 @@ Result<ShownRows::Read> ShownRows::fill() {
     bytes += row.text.size();
   }
   if (texts.empty()) return Read::kEnd;
-  conversion_ = std::make_unique<Conversion>(parts_, as_, *this);
+  conversion_ =
+      std::make_unique<Conversion>(parts_, as_, Conversion::Done(this, &ShownRows::on_converted));
   conversion_->ask(std::move(texts));
   return Read::kWait;
 }

@@ -12,7 +12,7 @@
 
 namespace coracle::apiserver {
 
-class ShownRows final : public Conversion::Taker, port::TurnEnd {
+class ShownRows final : port::TurnEnd {
  public:
   // `reader` gets on_drained() when the rows that it awaits are ready. The rows are charged to the
   // answer of `exchange`.
@@ -40,7 +40,7 @@ class ShownRows final : public Conversion::Taker, port::TurnEnd {
   size_t largest_bytes_ = 0;  // of a row
   bool is_reserved_ = true;   // for this slice
   Result<Read> fill();
-  void on_converted(Texts& texts, const Error* why) override;
+  void on_converted(Texts& texts, const Error* why);
 
   Parts& parts_;
   const api::Kind& as_;

@@ -18,7 +18,7 @@ const api::Kind* version_of(const api::ManagedEntry& entry, const api::Kind& spo
   return nullptr;
 }
 
-class Translation final : public Pending, public Conversion::Taker {
+class Translation final : public Pending {
  public:
   Translation(Parts& parts, Exchange& exchange, api::ObjectRef stored)
       : parts_(parts),
@@ -59,11 +59,12 @@ class Translation final : public Pending, public Conversion::Taker {
   }
 
   void convert(Texts texts) {
-    conversion_ = std::make_unique<Conversion>(parts_, *wanted_, *this);
+    conversion_ = std::make_unique<Conversion>(parts_, *wanted_,
+                                               Conversion::Done(this, &Translation::on_converted));
     conversion_->ask(std::move(texts));
   }
 
-  void on_converted(Texts& texts, const Error* why) override {
+  void on_converted(Texts& texts, const Error* why) {
     const std::unique_ptr<Conversion> over = std::move(conversion_);
     if (why != nullptr) return give_up(*why);
     if (wanted_ == &spoken_) {

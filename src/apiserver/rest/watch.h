@@ -29,7 +29,7 @@ class Watcher;
 // Watches are indexed by their resource, and by the name or else the node that they select.
 std::string watch_topic(const api::Kind& kind, std::string_view name, std::string_view node);
 
-class Watches final : port::Alarm, ShownChanges::Reader {
+class Watches final : port::Alarm {
  public:
   Watches(port::Clock& clock, port::Random& random, store::Store& store, budget::Budget& budget);
   Watches(const Watches&) = delete;
@@ -45,7 +45,7 @@ class Watches final : port::Alarm, ShownChanges::Reader {
   using Watchers = std::multimap<std::string, Watcher*>;  // by topic
   void on_change(const api::Change& change);
   void on_alarm(port::Timer& timer) override;
-  void on_shown(const api::Kind& as, const Error* why) override;
+  void on_shown(const api::Kind& as, const Error* why);
   void on_standing();
   void expire_all();
   void offer(const std::string& topic, SharedChange& shared);
@@ -59,7 +59,7 @@ class Watches final : port::Alarm, ShownChanges::Reader {
   Watchers watchers_;
   ViewWatches views_;
   ConnectedAgents agents_;
-  ShownChanges shown_{*this};
+  ShownChanges shown_{{this, &Watches::on_shown}};
   uint64_t delivered_ = 0;  // every change up to this version was handed to the live watchers
   Handle subscription_;
 };

@@ -17,7 +17,7 @@ Error invalid_step() {
 BackupSession::BackupSession(const SessionContext& context, uint64_t id)
     : context_(context),
       id_(id),
-      capture_(context, *this),
+      capture_(context, {this, &BackupSession::on_step_done}),
       timer_(context.host.node.ports.clock.timer(*this)) {}
 
 Result<Handle> BackupSession::submit(uint64_t sequence,

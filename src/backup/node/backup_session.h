@@ -12,7 +12,7 @@ namespace coracle::backup {
 // A caller that repeats no answered request may take the text.
 using StepReply = Callback<Result<std::string>&&>;
 
-class BackupSession final : CaptureSession::Listener, port::Alarm {
+class BackupSession final : port::Alarm {
  public:
   BackupSession(const SessionContext& context, uint64_t id);
 
@@ -26,7 +26,7 @@ class BackupSession final : CaptureSession::Listener, port::Alarm {
  private:
   Result<> begin(Step step, nodeapi::FieldReader& arguments);
   Result<> open(nodeapi::FieldReader& arguments);
-  void on_step_done(Result<std::string> result) override;
+  void on_step_done(Result<std::string> result);
   void on_alarm(port::Timer& timer) override;
 
   const SessionContext& context_;

@@ -40,12 +40,12 @@ Result<> CaptureSession::JobClock::check() {
   return context_.check_cancelled();
 }
 
-CaptureSession::CaptureSession(const SessionContext& context, Listener& listener)
+CaptureSession::CaptureSession(const SessionContext& context, StepCallback on_step_done)
     : host_(context.host),
       pods_(context.pods),
       freezer_(context.freezer),
       owner_(context.owner),
-      listener_(listener),
+      on_step_done_(std::move(on_step_done)),
       queue_(host_.node.ports.queues.create_interruptible("claim-capture")),
       timer_(host_.node.ports.clock.timer(*this)) {}
 
@@ -238,7 +238,7 @@ void CaptureSession::on_alarm(port::Timer&) {
 void CaptureSession::end_step(Result<std::string> result) {
   phase_ = Phase::kIdle;
   if (is_cancelled_) return owner_.on_session_ended();
-  listener_.on_step_done(std::move(result));
+  on_step_done_(std::move(result));
 }
 
 // A hook that runs, and a freeze, come to their end first.

@@ -6,6 +6,7 @@
 
 #include "backup/node/capture.h"
 #include "backup/node/pod_pause.h"
+#include "base/callback.h"
 #include "budget/pool.h"
 #include "storage/handler/claim_directory.h"
 
@@ -30,17 +31,11 @@ struct SessionContext {
 
 class CaptureSession final : port::Alarm {
  public:
-  class Listener {
-   public:
-    virtual void on_step_done(Result<std::string> result) = 0;  // never from inside a call
-
-   protected:
-    ~Listener() = default;
-  };
+  using StepCallback = Callback<Result<std::string>>;  // never from inside a call
 
   enum class Purpose : uint8_t { kBackup, kExport };
 
-  CaptureSession(const SessionContext& context, Listener& listener);
+  CaptureSession(const SessionContext& context, StepCallback on_step_done);
   ~CaptureSession();
   CaptureSession(const CaptureSession&) = delete;
   CaptureSession& operator=(const CaptureSession&) = delete;
@@ -111,7 +106,7 @@ class CaptureSession final : port::Alarm {
   const node::PodTable& pods_;
   port::Freezer& freezer_;
   SessionOwner& owner_;
-  Listener& listener_;
+  StepCallback on_step_done_;
   const std::unique_ptr<port::InterruptibleQueue> queue_;
   std::unique_ptr<port::JobQueue> freeze_queue_;  // of normal priority
   const std::unique_ptr<port::Timer> timer_;

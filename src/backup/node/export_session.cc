@@ -38,7 +38,7 @@ ExportSession::ExportSession(const SessionContext& context, std::string volume, 
     : context_(context),
       volume_(std::move(volume)),
       id_(std::move(id)),
-      capture_(context, *this),
+      capture_(context, {this, &ExportSession::on_step_done}),
       timer_(context.host.node.ports.clock.timer(*this)) {}
 
 Result<> ExportSession::begin(http::Response& response) {

@@ -8,7 +8,7 @@
 
 namespace coracle::backup {
 
-class ExportSession final : CaptureSession::Listener, port::Alarm {
+class ExportSession final : port::Alarm {
  public:
   ExportSession(const SessionContext& context, std::string volume, std::string id);
 
@@ -25,7 +25,7 @@ class ExportSession final : CaptureSession::Listener, port::Alarm {
  private:
   enum class Phase : uint8_t { kOpening, kCapturing, kReady, kSending };
 
-  void on_step_done(Result<std::string> result) override;
+  void on_step_done(Result<std::string> result);
   void on_alarm(port::Timer& timer) override;
   void send(const std::string& piece);
   void end();

@@ -125,7 +125,8 @@ FormerClusterWatch::FormerClusterWatch(const Parts& parts, Callback<> on_found)
     : parts_(parts),
       on_found_(std::move(on_found)),
       started_(parts.host.clock().now()),
-      search_(parts.host, parts.network, parts.config, *this),
+      search_(
+          parts.host, parts.network, parts.config, {this, &FormerClusterWatch::on_search_ended}),
       warnings_(parts.client, parts.host.clock()),
       next_(parts.host.clock().timer(*this)) {
   const std::optional<FoundCluster> saved = load_found(parts.host.disk(), parts.config.data_dir);

@@ -33,7 +33,7 @@ Result<> forget_found_cluster(port::Disk& disk, const std::string& data_dir);
 // Searches, less and less often, while a running server is the only member: the other servers may
 // be switched on later. If they expect it, `on_found` must restart the server, provided
 // that nothing is lost by that. Otherwise it warns, and admits no device.
-class FormerClusterWatch final : ClusterSearch::Listener, port::Alarm {
+class FormerClusterWatch final : port::Alarm {
  public:
   struct Parts {
     Host host;
@@ -55,7 +55,7 @@ class FormerClusterWatch final : ClusterSearch::Listener, port::Alarm {
   void on_unknown_member(const std::string& host);
 
  private:
-  void on_search_ended(const std::optional<FoundCluster>& found) override;
+  void on_search_ended(const std::optional<FoundCluster>& found);
   void on_standing() { search(); }
   void on_alarm(port::Timer&) override { search(); }
   void search();

@@ -21,11 +21,11 @@ constexpr Duration kWaitForAnswers = milliseconds(250);
 ClusterSearch::ClusterSearch(Host host,
                              port::DatagramNetwork& network,
                              const Config& config,
-                             Listener& listener)
+                             EndCallback on_end)
     : host_(host),
       network_(network),
       config_(config),
-      listener_(listener),
+      on_end_(std::move(on_end)),
       timer_(host.clock().timer(*this)) {}
 
 void ClusterSearch::start(SearchOptions options) {
@@ -98,7 +98,7 @@ void ClusterSearch::finish() {
     best_->relation = Relation::kHasToken;
     if (!best_->is_proven) best_.reset();
   }
-  listener_.on_search_ended(std::exchange(best_, std::nullopt));
+  on_end_(std::exchange(best_, std::nullopt));
 }
 
 }  // namespace coracle::cluster

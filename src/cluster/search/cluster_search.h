@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/callback.h"
 #include "cluster/host.h"
 #include "cluster/search/search_message.h"
 #include "config/config.h"
@@ -31,19 +32,13 @@ struct SearchOptions {
 
 class ClusterSearch final : port::DatagramEvents, port::Alarm {
  public:
-  class Listener {
-   public:
-    // Once for each start(); at once if the answer leaves no doubt.
-    virtual void on_search_ended(const std::optional<FoundCluster>& found) = 0;
-
-   protected:
-    ~Listener() = default;
-  };
+  // Once for each start(); at once if the answer leaves no doubt.
+  using EndCallback = Callback<const std::optional<FoundCluster>&>;
 
   ClusterSearch(Host host,
                 port::DatagramNetwork& network,
                 const Config& config,
-                Listener& listener);
+                EndCallback on_end);
 
   // Does nothing while a search is under way.
   void start(SearchOptions options);
@@ -57,7 +52,7 @@ class ClusterSearch final : port::DatagramEvents, port::Alarm {
   Host host_;
   port::DatagramNetwork& network_;
   const Config& config_;
-  Listener& listener_;
+  EndCallback on_end_;
   std::unique_ptr<port::Timer> timer_;
   std::unique_ptr<port::Datagrams> socket_;
   SearchOptions options_;

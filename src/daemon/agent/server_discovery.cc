@@ -19,12 +19,11 @@ void ServerDiscovery::on_alarm(port::Timer&) {
   // A name in `join` may lead to a new address, also beyond this link.
   const auto named = cluster::parse_join_addresses(context_.join);
   if (named && ++attempts_ % 2 == 0) context_.client.call((*named)[attempts_ / 2 % named->size()]);
-  cluster::BeaconListener& finds = *this;
   cluster::BeaconOptions options;
   options.authority_pem = context_.ca_bundle;
   options.is_ip6 = context_.is_ip6;
   auto made = cluster::Beacon::open(options, context_.platform.datagrams(),
-                                    context_.platform.links(), finds);
+                                    context_.platform.links(), {this, &ServerDiscovery::on_found});
   if (!made) return;
   beacon_ = std::move(*made);
   beacon_->call();

@@ -14,7 +14,7 @@
 
 namespace coracle::daemon {
 
-class ServerDiscovery final : cluster::BeaconListener, port::Alarm {
+class ServerDiscovery final : port::Alarm {
  public:
   struct Context {
     Platform& platform;
@@ -32,7 +32,7 @@ class ServerDiscovery final : cluster::BeaconListener, port::Alarm {
 
  private:
   void on_alarm(port::Timer& timer) override;
-  void on_found(uint64_t member, const port::Endpoint& server) override;
+  void on_found(uint64_t member, const port::Endpoint& server);
 
   const Context context_;
   std::unique_ptr<port::Timer> timer_;

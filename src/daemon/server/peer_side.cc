@@ -91,8 +91,8 @@ Result<> PeerSide::open(store::Membership& membership,
   beacon.peer_port = api::kMemberPort;
   beacon.api_port = layout_.port;
   beacon.is_ip6 = layout_.node_ip.is_ip6();
-  cluster::BeaconListener& finds = *this;
-  if (auto made = cluster::Beacon::open(beacon, machine_.datagrams(), machine_.links(), finds))
+  if (auto made = cluster::Beacon::open(beacon, machine_.datagrams(), machine_.links(),
+                                        {this, &PeerSide::on_found}))
     beacon_ = std::move(*made);
   else
     LOG(kWarn, "daemon: cannot start server discovery", kv("error", made.error().message));

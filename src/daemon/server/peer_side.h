@@ -25,7 +25,6 @@ class PeerSide final : public cluster::ClockReportSender,
                        public control::MemberLinks,
                        peer::ClockListener,
                        peer::CallerListener,
-                       cluster::BeaconListener,
                        port::Alarm {
  public:
   PeerSide(Platform& machine, const Layout& layout, cluster::ClusterTime& time);
@@ -70,7 +69,7 @@ class PeerSide final : public cluster::ClockReportSender,
   void on_unknown_member(const std::string& host) override;
   void on_standing();
   void on_alarm(port::Timer& timer) override;
-  void on_found(uint64_t member, const port::Endpoint& server) override;
+  void on_found(uint64_t member, const port::Endpoint& server);
   void search();
   void tell_addresses();
 

@@ -37,7 +37,7 @@ ServerStartup::ServerStartup(ServerState& state)
     : state_(state),
       platform_(state.platform),
       config_(state.config.options()),
-      search_(platform_, platform_.datagrams(), config_, *this),
+      search_(platform_, platform_.datagrams(), config_, {this, &ServerStartup::on_search_ended}),
       key_repair_(platform_, config_),
       join_(platform_, config_),
       probe_(platform_),

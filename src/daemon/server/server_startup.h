@@ -17,7 +17,7 @@
 
 namespace coracle::daemon {
 
-class ServerStartup final : cluster::ClusterSearch::Listener, port::Alarm {
+class ServerStartup final : port::Alarm {
  public:
   explicit ServerStartup(ServerState& state);
 
@@ -25,7 +25,7 @@ class ServerStartup final : cluster::ClusterSearch::Listener, port::Alarm {
 
  private:
   Result<Input> inspect();
-  void on_search_ended(const std::optional<cluster::FoundCluster>& found) override;
+  void on_search_ended(const std::optional<cluster::FoundCluster>& found);
   Result<Input> plan();
   Result<Input> choose_family();
   Result<Input> check_keys();

@@ -141,10 +141,10 @@ void Devices::listen_for_plugins() {
   std::set<std::string, std::less<>> reserved;
   for (const DevicePattern& pattern : options_.patterns)
     reserved.insert(pattern.resource);
-  PluginListener& listener = *this;
   registry_ = std::make_unique<PluginRegistry>(
       PluginRegistry::Ports{ports_.clock, ports_.disk, ports_.network, ports_.budget},
-      options_.plugin_directory, std::move(reserved), listener);
+      options_.plugin_directory, std::move(reserved),
+      Callback<>(this, &Devices::on_plugins_changed));
   const Result<> outcome = registry_->listen();
   if (outcome) return;
   registry_.reset();

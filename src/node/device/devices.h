@@ -34,7 +34,7 @@ struct DevicePorts {
   budget::Budget& budget;
 };
 
-class Devices final : port::FileEvents, port::TurnEnd, port::Alarm, PluginListener {
+class Devices final : port::FileEvents, port::TurnEnd, port::Alarm {
  public:
   Devices(const DevicePorts& ports, api::Client& client, DeviceOptions options);
   Devices(const Devices&) = delete;
@@ -73,7 +73,7 @@ class Devices final : port::FileEvents, port::TurnEnd, port::Alarm, PluginListen
   void on_files_changed() override;
   void on_turn_end() override;
   void on_alarm(port::Timer&) override { wake(); }
-  void on_plugins_changed() override;
+  void on_plugins_changed();
   void wake();
   void listen_for_plugins();
   void advertise(const std::string& resource);

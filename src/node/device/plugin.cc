@@ -88,10 +88,10 @@ DevicePlugin::DevicePlugin(port::Clock& clock,
                            port::Network& network,
                            std::string resource,
                            const std::string& socket,
-                           PluginListener& listener)
+                           Callback<> on_change)
     : clock_(clock),
       resource_(std::move(resource)),
-      listener_(listener),
+      on_change_(std::move(on_change)),
       connect_until_(clock.now() + kPluginConnectWithin),
       retry_(clock.timer(*this)),
       channel_(
@@ -137,7 +137,7 @@ void DevicePlugin::on_stream_message(grpc::Message message) {
         kv("devices", skipped));
   }
   devices_ = std::move(listed);
-  listener_.on_plugins_changed();
+  on_change_();
 }
 
 // As with the kubelet, it is the plugin's job to register again.
@@ -146,7 +146,7 @@ void DevicePlugin::on_stream_end(const grpc::Status& status) {
       kv("error", status.ok() ? "it ended ListAndWatch" : status.text()));
   is_connected_ = false;
   devices_.clear();
-  listener_.on_plugins_changed();
+  on_change_();
 }
 
 Result<> add_plugin_response(port::Disk& disk, grpc::Message response, ContainerDevices& out) {

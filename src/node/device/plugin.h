@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/callback.h"
 #include "base/result.h"
 #include "grpc/client.h"
 #include "node/api/container_devices.h"
@@ -16,21 +17,13 @@
 
 namespace coracle::node {
 
-class PluginListener {
- public:
-  virtual void on_plugins_changed() = 0;
-
- protected:
-  ~PluginListener() = default;
-};
-
 class DevicePlugin final : grpc::StreamListener, port::Alarm {
  public:
   DevicePlugin(port::Clock& clock,
                port::Network& network,
                std::string resource,
                const std::string& socket,
-               PluginListener& listener);
+               Callback<> on_change);
 
   // It has listed its devices, and its stream has not ended. Otherwise it has no devices.
   bool is_connected() const { return is_connected_; }
@@ -49,7 +42,7 @@ class DevicePlugin final : grpc::StreamListener, port::Alarm {
 
   port::Clock& clock_;
   const std::string resource_;
-  PluginListener& listener_;
+  Callback<> on_change_;
   const Mono connect_until_;
   std::unique_ptr<port::Timer> retry_;
   grpc::Channel channel_;

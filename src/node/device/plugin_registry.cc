@@ -20,11 +20,11 @@ constexpr std::string_view kRegistrationSocket = "kubelet.sock";
 PluginRegistry::PluginRegistry(Ports ports,
                                std::string directory,
                                std::set<std::string, std::less<>> reserved,
-                               PluginListener& listener)
+                               Callback<> on_change)
     : ports_(ports),
       directory_(std::move(directory)),
       reserved_(std::move(reserved)),
-      listener_(listener) {}
+      on_change_(std::move(on_change)) {}
 
 // Plugins register again when kubelet.sock is created or when their own socket is removed. The
 // kubelet removes those first; here that must wait until it is certain that no kubelet runs.
@@ -92,9 +92,9 @@ grpc::Status PluginRegistry::on_call(std::string_view method,
   const std::string socket =
       join({directory_, "/", request.text(plugin_api::RegisterRequest::kEndpoint)});
   LOG(kInfo, "node: device plugin registered", kv("resource", resource), kv("socket", socket));
-  plugins_[resource] =
-      std::make_unique<DevicePlugin>(ports_.clock, ports_.network, resource, socket, listener_);
-  listener_.on_plugins_changed();
+  plugins_[resource] = std::make_unique<DevicePlugin>(ports_.clock, ports_.network, resource,
+                                                      socket, [this] { on_change_(); });
+  on_change_();
   return status;
 }
 

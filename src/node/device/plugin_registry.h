@@ -28,7 +28,7 @@ class PluginRegistry final : grpc::Handler {
   PluginRegistry(Ports ports,
                  std::string directory,
                  std::set<std::string, std::less<>> reserved,
-                 PluginListener& listener);
+                 Callback<> on_change);
 
   // Fails, and touches nothing, while another process listens on the socket.
   Result<> listen();
@@ -42,7 +42,7 @@ class PluginRegistry final : grpc::Handler {
   Ports ports_;
   const std::string directory_;
   const std::set<std::string, std::less<>> reserved_;
-  PluginListener& listener_;
+  Callback<> on_change_;
   Plugins plugins_;
   grpc::Server server_{ports_.clock, ports_.budget, budget::reserved_owner("device plugins"),
                        *this};

@@ -101,11 +101,10 @@ Footprints walk_parts(const NodeFiles& files, const std::vector<FootprintPart>& 
 void measure_footprints(const NodeContext& around,
                         port::JobHandle& handle,
                         std::vector<FootprintPart> parts,
-                        FootprintListener& listener) {
+                        FootprintCallback done) {
   auto walk = [files = around.files(), all = std::move(parts)] { return walk_parts(files, all); };
-  const auto report = [&listener](const Footprints& found) { listener.on_footprints(found); };
   around.ports.queues.queue(port::QueueName::kDiskUsage)
-      .submit(handle, port::make_job(port::IfCancelled::kSkip, std::move(walk), report));
+      .submit(handle, port::make_job(port::IfCancelled::kSkip, std::move(walk), std::move(done)));
 }
 
 bool has_storage_limits(json::Node pod) {

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/callback.h"
 #include "json/tree.h"
 #include "node/api/record.h"
 #include "node/host/node_context.h"
@@ -45,13 +46,7 @@ struct Footprint {
 };
 using Footprints = std::map<std::string, Footprint>;  // by uid
 
-class FootprintListener {
- public:
-  virtual void on_footprints(const Footprints& footprints) = 0;
-
- protected:
-  ~FootprintListener() = default;
-};
+using FootprintCallback = Callback<const Footprints&>;
 
 // One directory to walk, and what it counts for.
 struct FootprintPart {
@@ -72,7 +67,7 @@ void add_parts(const NodeContext& around,
 void measure_footprints(const NodeContext& around,
                         port::JobHandle& handle,
                         std::vector<FootprintPart> parts,
-                        FootprintListener& listener);
+                        FootprintCallback done);
 
 // What the pod's own limits say to it: the message of its eviction, or nothing (upstream
 // pkg/kubelet/eviction, localStorageEviction).

@@ -107,9 +107,9 @@ void ContainerLifecycle::start_hook(size_t index,
                                     HookType type,
                                     json::Node container,
                                     Duration limit) {
-  HookListener& listener = *this;
   hooks_.push_back(std::make_unique<Hook>(sandbox_.attempt_place(index), type, container,
-                                          context_.place().pod_ip(), limit, listener));
+                                          context_.place().pod_ip(), limit,
+                                          HookCallback(this, &ContainerLifecycle::on_hook)));
 }
 
 void ContainerLifecycle::on_hook(size_t container, HookType type, bool ok, std::string_view why) {

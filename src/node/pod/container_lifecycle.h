@@ -14,7 +14,7 @@
 
 namespace coracle::node {
 
-class ContainerLifecycle final : HookListener, budget::Waiter {
+class ContainerLifecycle final : budget::Waiter {
  public:
   ContainerLifecycle(PodContext& context, PodSandbox& sandbox, PodProbes& probes)
       : context_(context),
@@ -40,7 +40,7 @@ class ContainerLifecycle final : HookListener, budget::Waiter {
   void on_refused(budget::Reservation&, const Error&) override {}  // It waits without a limit.
   void send_stop_signal(size_t index);
   void start_hook(size_t index, HookType type, json::Node container, Duration limit);
-  void on_hook(size_t container, HookType type, bool ok, std::string_view why) override;
+  void on_hook(size_t container, HookType type, bool ok, std::string_view why);
 
   PodContext& context_;
   PodRecord& record_ = context_.record;

@@ -111,8 +111,9 @@ bool ContainerStarter::prepare_start(size_t index, json::Node pod) {
   state.not_before = context_.now();
   context_.steps.mark_heavy();
   preparing_container_ = state.name;
-  context_.jobs.submit(
-      make_start_job(volumes_.setup_request(pod), node_images_.store(), std::move(start), *this));
+  context_.jobs.submit(make_start_job(volumes_.setup_request(pod), node_images_.store(),
+                                      std::move(start),
+                                      {this, &ContainerStarter::on_start_prepared}));
   return false;
 }
 

@@ -20,7 +20,7 @@
 
 namespace coracle::node {
 
-class ContainerStarter final : StartJobListener, PodImagesListener {
+class ContainerStarter final : PodImagesListener {
  public:
   ContainerStarter(PodContext& context,
                    NodeImages& images,
@@ -62,7 +62,7 @@ class ContainerStarter final : StartJobListener, PodImagesListener {
   void back_off_start(ContainerState& state, std::string_view reason, const std::string& message);
   void refuse_start(ContainerState& state, std::string_view reason, const std::string& message);
   void refuse_image(ContainerState& state, const EnsuredImages& failure);
-  void on_start_prepared(PreparedStart start) override;
+  void on_start_prepared(PreparedStart start);
   void on_pull_ended() override { context_.schedule(); }
   void on_image_event(Severity severity,
                       std::string_view reason,

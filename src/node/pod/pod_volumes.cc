@@ -50,7 +50,8 @@ std::optional<PreparedVolumes> PodVolumes::prepare(json::Node pod) {
 void PodVolumes::submit_job(json::Node pod) {
   is_preparing_ = true;
   if (!has_external_volume(pod) || context_.jobs.is_isolated())
-    return context_.jobs.submit(make_volume_job(setup_request(pod), *this));
+    return context_.jobs.submit(
+        make_volume_job(setup_request(pod), {this, &PodVolumes::on_volumes_prepared}));
   context_.jobs.then([this] {
     is_preparing_ = false;
     if (!context_.jobs.is_pending()) context_.jobs.isolate();
@@ -117,7 +118,8 @@ void PodVolumes::on_owned(const std::string& volume, const Result<>& outcome) {
 bool PodVolumes::ensure_room(json::Node pod) {
   std::vector<FootprintPart> parts = quota_parts(node_, pod);
   if (has_room_ || parts.empty()) return true;
-  if (!counts_.is_pending()) measure_footprints(node_, counts_, std::move(parts), *this);
+  if (!counts_.is_pending())
+    measure_footprints(node_, counts_, std::move(parts), {this, &PodVolumes::on_footprints});
   return false;
 }
 

@@ -17,7 +17,7 @@
 
 namespace coracle::node {
 
-class PodVolumes final : VolumeJobListener, FootprintListener {
+class PodVolumes final {
  public:
   PodVolumes(PodContext& context, NodeVolumes& volumes, LocalStorage& storage);
 
@@ -44,10 +44,10 @@ class PodVolumes final : VolumeJobListener, FootprintListener {
   bool are_ready(const PreparedVolumes& volumes, json::Node pod);
   bool ensure_room(json::Node pod);
   void update_files(json::Node pod);
-  void on_volumes_prepared(PreparedVolumes volumes) override;
+  void on_volumes_prepared(PreparedVolumes volumes);
   void on_tokens(bool ok, std::string_view why);
   void on_owned(const std::string& volume, const Result<>& outcome);
-  void on_footprints(const Footprints& footprints) override;
+  void on_footprints(const Footprints& footprints);
 
   PodContext& context_;
   NodeVolumes& node_volumes_;

@@ -76,10 +76,10 @@ class SetupJob : public port::Job {
 
 class VolumeJob final : public SetupJob {
  public:
-  VolumeJob(const SetupRequest& request, VolumeJobListener& listener)
+  VolumeJob(const SetupRequest& request, VolumeJobCallback on_done)
       : SetupJob(request),
-        listener_(listener) {}
-  void done() override { listener_.on_volumes_prepared(std::move(result_)); }
+        on_done_(std::move(on_done)) {}
+  void done() override { on_done_(std::move(result_)); }
 
  private:
   void prepare(json::Node pod) override {
@@ -124,7 +124,7 @@ class VolumeJob final : public SetupJob {
     }
   }
 
-  VolumeJobListener& listener_;
+  VolumeJobCallback on_done_;
   PreparedVolumes result_;
 };
 
@@ -151,14 +151,14 @@ class StartJob final : public SetupJob {
   StartJob(const SetupRequest& request,
            const Images& images,
            PreparedStart start,
-           StartJobListener& listener)
+           StartJobCallback on_done)
       : SetupJob(request, start.container),
         start_(std::move(start)),
         id_(join({start_.container, "-", std::to_string(start_.attempt)})),
         facts_(start_facts(request, images, start_, id_)),
-        listener_(listener),
+        on_done_(std::move(on_done)),
         config_path_(images.config_path(own_image())) {}
-  void done() override { listener_.on_start_prepared(std::move(start_)); }
+  void done() override { on_done_(std::move(start_)); }
 
  private:
   Image& own_image() { return start_.images.find(start_.image)->second; }
@@ -188,7 +188,7 @@ class StartJob final : public SetupJob {
   PreparedStart start_;
   const std::string id_;
   StartFacts facts_;
-  StartJobListener& listener_;
+  StartJobCallback on_done_;
   const std::string config_path_;
 };
 
@@ -201,16 +201,15 @@ ContainerImages PreparedStart::image_pointers() const {
   return pointers;
 }
 
-std::unique_ptr<port::Job> make_volume_job(const SetupRequest& request,
-                                           VolumeJobListener& listener) {
-  return std::make_unique<VolumeJob>(request, listener);
+std::unique_ptr<port::Job> make_volume_job(const SetupRequest& request, VolumeJobCallback on_done) {
+  return std::make_unique<VolumeJob>(request, std::move(on_done));
 }
 
 std::unique_ptr<port::Job> make_start_job(const SetupRequest& request,
                                           const Images& images,
                                           PreparedStart start,
-                                          StartJobListener& listener) {
-  return std::make_unique<StartJob>(request, images, std::move(start), listener);
+                                          StartJobCallback on_done) {
+  return std::make_unique<StartJob>(request, images, std::move(start), std::move(on_done));
 }
 
 }  // namespace coracle::node

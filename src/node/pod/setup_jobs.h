@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/callback.h"
 #include "image/node/store/images.h"
 #include "node/host/job_state.h"
 #include "node/host/node_context.h"
@@ -42,21 +43,9 @@ struct PreparedStart {
   ContainerImages image_pointers() const;
 };
 
-class VolumeJobListener {
- public:
-  virtual void on_volumes_prepared(PreparedVolumes volumes) = 0;
+using VolumeJobCallback = Callback<PreparedVolumes>;
 
- protected:
-  ~VolumeJobListener() = default;
-};
-
-class StartJobListener {
- public:
-  virtual void on_start_prepared(PreparedStart start) = 0;
-
- protected:
-  ~StartJobListener() = default;
-};
+using StartJobCallback = Callback<PreparedStart>;
 
 // Borrowed until the job is made.
 struct SetupRequest {
@@ -69,11 +58,10 @@ struct SetupRequest {
   std::vector<MountedVolume> mounted;
 };
 
-std::unique_ptr<port::Job> make_volume_job(const SetupRequest& request,
-                                           VolumeJobListener& listener);
+std::unique_ptr<port::Job> make_volume_job(const SetupRequest& request, VolumeJobCallback on_done);
 std::unique_ptr<port::Job> make_start_job(const SetupRequest& request,
                                           const Images& images,
                                           PreparedStart start,
-                                          StartJobListener& listener);
+                                          StartJobCallback on_done);
 
 }  // namespace coracle::node

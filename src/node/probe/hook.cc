@@ -14,12 +14,12 @@ Hook::Hook(const AttemptPlace& place,
            json::Node container,
            std::string_view ip,
            Duration limit,
-           HookListener& listener)
+           HookCallback done)
     : place_(place),
       limit_(limit),
       container_(place.container),
       type_(type),
-      listener_(listener),
+      done_(std::move(done)),
       timer_(place.clock.timer(*this)) {
   const json::Node action = container["lifecycle"][hook_field(type)];
   if (const json::Node sleep = action["sleep"]) {
@@ -45,7 +45,7 @@ void Hook::begin() {
 void Hook::on_attempt(bool ok, std::string_view why) {
   over_ = true;
   turn_.close();
-  listener_.on_hook(container_, type_, ok, why);
+  done_(container_, type_, ok, why);
 }
 
 void Hook::on_alarm(port::Timer&) {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string_view>
 
+#include "base/callback.h"
 #include "node/probe/attempt.h"
 
 namespace coracle::node {
@@ -15,13 +16,8 @@ inline constexpr Duration kHookTurnMax = seconds(30);
 
 enum class HookType : uint8_t { kPostStart, kPreStop };
 
-class HookListener {
- public:
-  virtual void on_hook(size_t container, HookType type, bool ok, std::string_view why) = 0;
-
- protected:
-  ~HookListener() = default;
-};
+// Receives the container's index, the hook's type, whether it has succeeded, and why not.
+using HookCallback = Callback<size_t, HookType, bool, std::string_view>;
 
 class Hook final : Attempt::Done, port::Alarm, budget::Waiter {
  public:
@@ -31,7 +27,7 @@ class Hook final : Attempt::Done, port::Alarm, budget::Waiter {
        json::Node container,
        std::string_view ip,
        Duration limit,
-       HookListener& listener);
+       HookCallback done);
   size_t container() const { return container_; }
   bool over() const { return over_; }
 
@@ -48,7 +44,7 @@ class Hook final : Attempt::Done, port::Alarm, budget::Waiter {
   budget::Reservation turn_;  // of a postStart command; a Pod that ends takes one for all its hooks
   const size_t container_;
   const HookType type_;
-  HookListener& listener_;
+  HookCallback done_;
   std::unique_ptr<port::Timer> timer_;
   std::unique_ptr<Attempt> attempt_;
   bool over_ = false;

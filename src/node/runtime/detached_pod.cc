@@ -139,10 +139,10 @@ void DetachedPod::stop_container(size_t index) {
   if (state.signal_due) return;
   state.hook_until = stop_deadline(pod_, record_, index, now);
   CommandRunner& runner = *this;
-  HookListener& listener = *this;
   hooks_.push_back(std::make_unique<Hook>(
       AttemptPlace{ports_.network, ports_.clock, ports_.random, runner, index}, HookType::kPreStop,
-      spec, pod_["status"]["podIP"].string(), *state.hook_until - now, listener));
+      spec, pod_["status"]["podIP"].string(), *state.hook_until - now,
+      HookCallback(this, &DetachedPod::on_hook)));
 }
 
 void DetachedPod::signal_container(size_t index) {

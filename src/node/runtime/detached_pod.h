@@ -30,11 +30,7 @@ struct DetachedPodPorts {
   Runtime& runtime;
 };
 
-class DetachedPod final : public StoppablePod,
-                          SandboxListener,
-                          port::Alarm,
-                          HookListener,
-                          CommandRunner {
+class DetachedPod final : public StoppablePod, SandboxListener, port::Alarm, CommandRunner {
  public:
   DetachedPod(const DetachedPodPorts& ports, std::string directory, std::string run_directory);
   DetachedPod(const DetachedPod&) = delete;
@@ -53,7 +49,7 @@ class DetachedPod final : public StoppablePod,
   void on_container(const ContainerStatus& now) override;
   void on_sandbox_lost(const SandboxLoss& loss) override;
   void on_alarm(port::Timer& timer) override;
-  void on_hook(size_t container, HookType type, bool ok, std::string_view why) override;
+  void on_hook(size_t container, HookType type, bool ok, std::string_view why);
   Result<std::unique_ptr<port::Command>> run_in(size_t container,
                                                 const std::vector<std::string>& words,
                                                 Duration timeout,

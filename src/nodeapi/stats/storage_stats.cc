@@ -76,7 +76,7 @@ void StorageStats::start_walk() {
       add_pod(*actor, *space, parts);
   }
   if (parts.empty()) return on_footprints({});
-  node::measure_footprints(around_, jobs_, std::move(parts), *this);
+  node::measure_footprints(around_, jobs_, std::move(parts), {this, &StorageStats::on_footprints});
 }
 
 // Each directory is counted as if it were a Pod of its own, which gives it its own inodes.

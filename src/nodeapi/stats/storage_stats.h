@@ -30,7 +30,7 @@ struct PodStorage {
 // The whole of a file system.
 FileSystemStats file_system_stats(const port::Space& space);
 
-class StorageStats final : node::FootprintListener {
+class StorageStats final {
  public:
   enum class Scope : uint8_t { kClaims, kAll };
 
@@ -56,7 +56,7 @@ class StorageStats final : node::FootprintListener {
                  json::Node volume,
                  PodStorage& storage,
                  std::vector<node::FootprintPart>& parts);
-  void on_footprints(const node::Footprints& footprints) override;
+  void on_footprints(const node::Footprints& footprints);
 
   const node::NodeContext& around_;
   const node::NodeHealth& health_;

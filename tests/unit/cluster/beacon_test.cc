@@ -27,8 +27,8 @@ struct SmallLink final : port::Links {
   }
 };
 
-struct Finds : BeaconListener {
-  void on_found(uint64_t member, const port::Endpoint& server) override {
+struct Finds {
+  void on_found(uint64_t member, const port::Endpoint& server) {
     text += join({std::to_string(member), "@", server.host, ":", std::to_string(server.port), " "});
   }
   std::string text;
@@ -43,7 +43,8 @@ struct BeaconTest : ::testing::Test {
     return *pki::self_signed(options, world.machine("a").random());
   }
   std::unique_ptr<Beacon> open(const std::string& at, const BeaconOptions& options, Finds& finds) {
-    auto opened = Beacon::open(options, world.machine(at).datagrams(), links, finds);
+    auto opened =
+        Beacon::open(options, world.machine(at).datagrams(), links, {&finds, &Finds::on_found});
     return std::move(*opened);
   }
   // What an agent with `pem` finds where member 7 has `own`.

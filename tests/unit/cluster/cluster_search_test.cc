@@ -58,8 +58,8 @@ struct ClusterSearchTest : ::testing::Test, port::DatagramEvents {
     }
   }
   std::string search(SearchOptions options = {}) {
-    struct Outcome final : ClusterSearch::Listener {
-      void on_search_ended(const std::optional<FoundCluster>& found) override {
+    struct Outcome final {
+      void on_search_ended(const std::optional<FoundCluster>& found) {
         constexpr std::string_view kNames[] = {"", "token", "name", "address", "namesake", "grown"};
         text +=
             !found
@@ -69,7 +69,7 @@ struct ClusterSearchTest : ::testing::Test, port::DatagramEvents {
       }
       std::string text;
     } outcome;
-    ClusterSearch running(*this, asker.datagrams(), config, outcome);
+    ClusterSearch running(*this, asker.datagrams(), config, {&outcome, &Outcome::on_search_ended});
     running.start(std::move(options));
     world.run_for(seconds(2));
     return outcome.text;

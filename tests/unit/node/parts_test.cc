@@ -575,8 +575,8 @@ TEST_F(ProbeTest, ACommandHasTheLimitOfAContainersArguments) {
 
 // Upstream's runHTTPHandler looks at no status.
 TEST_F(ProbeTest, AnyAnswerSatisfiesAHook) {
-  struct Heard final : HookListener {
-    void on_hook(size_t, HookType, bool ok, std::string_view why) override {
+  struct Heard final {
+    void on_hook(size_t, HookType, bool ok, std::string_view why) {
       said = ok ? "done" : std::string(why);
     }
     std::string said;
@@ -588,7 +588,8 @@ TEST_F(ProbeTest, AnyAnswerSatisfiesAHook) {
   ASSERT_TRUE(open);
   answer_ = "HTTP/1.1 404 Not Found\r\n\r\n";
   Heard heard;
-  const Hook hook(place(), HookType::kPostStart, container, machine_.address(), seconds(5), heard);
+  Hook hook(place(), HookType::kPostStart, container, machine_.address(), seconds(5),
+            {&heard, &Heard::on_hook});
   world_.run_for(seconds(1));
   EXPECT_EQ(heard.said, "done");
 }

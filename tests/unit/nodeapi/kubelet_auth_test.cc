@@ -17,8 +17,7 @@ namespace {
 class KubeletAuthTest : public testing::Test,
                         protected api::Client,
                         api::State,
-                        protected port::Clock,
-                        protected KubeletAuth::Listener {
+                        protected port::Clock {
  protected:
   struct UnusedResponse final : http::Response {
     void start(int, std::span<const http::Header>) override {}
@@ -34,8 +33,8 @@ class KubeletAuthTest : public testing::Test,
   void start(ClientCertificates certificates = ClientCertificates::kServersOnly) {
     api::Client& client = *this;
     port::Clock& clock = *this;
-    KubeletAuth::Listener& listener = *this;
-    auth.emplace(client, clock, budget.reviews, AuthOptions{"gw1", certificates}, listener);
+    auth.emplace(client, clock, budget.reviews, AuthOptions{"gw1", certificates},
+                 KubeletAuth::DecisionCallback(this, &KubeletAuthTest::on_decision));
   }
   void send(std::string_view token, std::string_view certificate = {}) {
     http::Request request;
@@ -72,7 +71,7 @@ class KubeletAuthTest : public testing::Test,
   std::optional<KubeletAuth> auth;
 
  private:
-  void on_decision(const http::Request&, http::Response&, const Result<>& decision) override {
+  void on_decision(const http::Request&, http::Response&, const Result<>& decision) {
     if (decision) ++admitted;
     if (!decision) refusals.push_back(decision.error().code);
   }

@@ -32,12 +32,10 @@ Error unregistered_driver(std::string_view name) {
               join({"driver name ", name, " not found in the list of registered CSI drivers"}));
 }
 
-CsiPlugin::CsiPlugin(const NodeContext& node,
-                     const std::string& socket,
-                     CsiPluginListener& listener)
+CsiPlugin::CsiPlugin(const NodeContext& node, const std::string& socket, Callback<> on_change)
     : node_(node),
       socket_(socket),
-      listener_(listener),
+      on_change_(std::move(on_change)),
       registration_(node.ports.clock, node.ports.network, csi_channel(socket)),
       timer_(node.ports.clock.timer(*this)) {
   timer_->arm(node.ports.clock.now());
@@ -55,7 +53,7 @@ void CsiPlugin::call(grpc::Channel& channel, std::string_view method, Step next)
           LOG(kInfo, "node: a plugin does not answer yet", kv("socket", socket_),
               kv("error", status.message));
         timer_->arm(node_.ports.clock.now() + backoff_.next());
-        listener_.on_plugins_changed();
+        on_change_();
       });
 }
 
@@ -124,7 +122,7 @@ void CsiPlugin::finish(std::string_view error) {
       .text(csi::RegistrationStatus::kError, error);
   call_ = registration_.call("/pluginregistration.Registration/NotifyRegistrationStatus", status,
                              kRegistrationTimeout, [](const grpc::Status&, grpc::Message) {});
-  listener_.on_plugins_changed();
+  on_change_();
 }
 
 }  // namespace coracle::node

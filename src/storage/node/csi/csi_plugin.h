@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/backoff.h"
+#include "base/callback.h"
 #include "grpc/client.h"
 #include "node/host/node_context.h"
 #include "storage/node/csi/csi_fields.h"
@@ -18,14 +19,6 @@ namespace coracle::node {
 inline constexpr Duration kCsiTimeout = minutes(2);  // as the kubelet
 
 Error unregistered_driver(std::string_view name);
-
-class CsiPluginListener {
- public:
-  virtual void on_plugins_changed() = 0;  // It must not destroy a plugin.
-
- protected:
-  ~CsiPluginListener() = default;
-};
 
 struct CsiPluginInfo {
   std::string name;
@@ -42,7 +35,8 @@ struct CsiPluginInfo {
 class CsiPlugin final : port::Alarm {
  public:
   // It starts the registration, and repeats it until the socket answers.
-  CsiPlugin(const NodeContext& node, const std::string& socket, CsiPluginListener& listener);
+  // `on_change` must not destroy a plugin.
+  CsiPlugin(const NodeContext& node, const std::string& socket, Callback<> on_change);
 
   bool is_registered() const { return is_registered_; }
   bool is_registering() const { return !is_registered_ && !backoff_.is_active(); }  // first attempt
@@ -61,7 +55,7 @@ class CsiPlugin final : port::Alarm {
 
   const NodeContext& node_;
   const std::string socket_;
-  CsiPluginListener& listener_;
+  Callback<> on_change_;
   grpc::Channel registration_;
   std::unique_ptr<grpc::Channel> service_;
   std::unique_ptr<grpc::Call> call_;

@@ -30,11 +30,9 @@ std::map<std::string, std::string> list_sockets(port::Disk& disk, const std::str
 
 }  // namespace
 
-CsiRegistry::CsiRegistry(const NodeContext& node,
-                         port::FileWatcher& files,
-                         CsiPluginListener& listener)
+CsiRegistry::CsiRegistry(const NodeContext& node, port::FileWatcher& files, Callback<> on_change)
     : node_(node),
-      listener_(listener),
+      on_change_(std::move(on_change)),
       directory_(node.options.kubelet_directory + "/plugins_registry"),
       watch_(files.watch(directory_, *this)),
       queue_(node.ports.queues.create("csi-registry", port::Priority::kNormal)) {
@@ -78,10 +76,11 @@ void CsiRegistry::on_listed(const Identities& found) {
   std::erase_if(sockets_, [&](const auto& each) { return !found.contains(each.first); });
   for (const auto& [path, identity] : found) {
     if (Socket& socket = sockets_[path]; socket.identity != identity)
-      socket = {identity, std::make_unique<CsiPlugin>(node_, path, listener_), !has_listed_};
+      socket = {identity, std::make_unique<CsiPlugin>(node_, path, [this] { on_change_(); }),
+                !has_listed_};
   }
   has_listed_ = true;
-  listener_.on_plugins_changed();
+  on_change_();
 }
 
 }  // namespace coracle::node

@@ -15,7 +15,7 @@ namespace coracle::node {
 
 class CsiRegistry final : port::FileEvents {
  public:
-  CsiRegistry(const NodeContext& node, port::FileWatcher& files, CsiPluginListener& listener);
+  CsiRegistry(const NodeContext& node, port::FileWatcher& files, Callback<> on_change);
 
   CsiPlugin* find(std::string_view driver) const;  // null: it is not registered
   std::vector<const CsiPluginInfo*> drivers() const;
@@ -34,7 +34,7 @@ class CsiRegistry final : port::FileEvents {
   void on_listed(const Identities& found);
 
   const NodeContext& node_;
-  CsiPluginListener& listener_;
+  Callback<> on_change_;
   const std::string directory_;
   std::map<std::string, Socket> sockets_;  // by path
   bool has_listed_ = false;

@@ -25,9 +25,9 @@ void CsiVolumes::start() {
 
 void CsiVolumes::activate() {
   if (registry_ != nullptr) return;
-  CsiPluginListener& listener = *this;
   port::TurnEnd& owner = *this;
-  registry_ = std::make_unique<CsiRegistry>(node_, files_, listener);
+  registry_ = std::make_unique<CsiRegistry>(node_, files_,
+                                            Callback<>(this, &CsiVolumes::on_plugins_changed));
   reporter_ = std::make_unique<CsiNodeReporter>(node_, owner);
 }
 

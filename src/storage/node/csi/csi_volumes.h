@@ -14,7 +14,7 @@
 
 namespace coracle::node {
 
-class CsiVolumes final : public VolumeDriver, CsiPluginListener, port::TurnEnd {
+class CsiVolumes final : public VolumeDriver, port::TurnEnd {
  public:
   // With `owns_directory`, it also serves drivers that do not run as Pods.
   CsiVolumes(NodeContext& node,
@@ -47,7 +47,7 @@ class CsiVolumes final : public VolumeDriver, CsiPluginListener, port::TurnEnd {
   void activate();
   void activate_for(const api::Object& object);
   CsiVolume& volume_of(const VolumeMount& mount);
-  void on_plugins_changed() override;
+  void on_plugins_changed();
   void on_turn_end() override;
 
   NodeContext& node_;
