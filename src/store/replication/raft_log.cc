@@ -40,13 +40,7 @@ struct Collected : LogReader {
 
 Result<> RaftLog::recover(const Applied& applied) {
   jump(applied.last);
-  TRY(log_.recover(applied.point, *this));
-  if (log_last_ < applied.last.index) {
-    return fail(Code::kCorrupt,
-                "the log is damaged: it ends before the applied index; acknowledged writes would "
-                "be lost, so it is not repaired automatically");
-  }
-  return {};
+  return log_.recover(applied.point, *this);
 }
 
 // Entries at and before the applied one may come up, too: only their place is of use.

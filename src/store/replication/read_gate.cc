@@ -99,16 +99,15 @@ void ReadGate::fail_overdue(Mono now, bool answered, const Error& error) {
   for (Round& round : rounds_) {
     if (round.answered == answered) split(round.readers);
   }
-  if (!late.readers.empty()) finish(std::move(late), error);
+  finish(std::move(late), error);
 }
 
 void ReadGate::end(const Error& error) {
-  ask_again();
   Round all;
   all.readers = std::exchange(fresh_, {});
   for (Round& round : std::exchange(rounds_, {}))
     std::ranges::move(round.readers, std::back_inserter(all.readers));
-  if (!all.readers.empty()) finish(std::move(all), error);
+  finish(std::move(all), error);
 }
 
 }  // namespace coracle::store
