@@ -41,5 +41,13 @@ TEST(ClaimLedger, AClaimFromBeforeWhatItRemembersIsRefused) {
   EXPECT_NE(ledger.conflict(claim(key, 0, 0, 12)), 0u);
 }
 
+TEST(ClaimLedger, ANewTermKnowsNothingOfEarlierGrants) {
+  ClaimLedger ledger;
+  ledger.continue_at(1, 1);
+  ledger.continue_at(2, 10);
+  const Claim claim{"quota", 1, 1, 8};
+  EXPECT_EQ(ledger.conflict({&claim, 1}), 9u);
+}
+
 }  // namespace
 }  // namespace coracle::store

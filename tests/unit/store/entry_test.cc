@@ -32,5 +32,11 @@ TEST(EntryEncoding, NoTypeIsTakenForAnotherOrReadBeyondItsEnd) {
   EXPECT_FALSE(Refusal::decode(refusal));
 }
 
+TEST(EntryEncoding, ARefusalKeepsTheTimeUntilARetry) {
+  Error error = fail(Code::kUnavailable, "full");
+  error.retry_after_s = 10;
+  EXPECT_EQ(Refusal::decode(Refusal{{1, 2}, error}.encode())->error.retry_after_s, 10u);
+}
+
 }  // namespace
 }  // namespace coracle::store

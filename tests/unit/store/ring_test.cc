@@ -118,5 +118,47 @@ TEST(Ring, LargeChangesNeverCountAsRecent) {
   EXPECT_LE(history.ring.bytes(), small + history.bounds.bytes);
 }
 
+TEST(Ring, AStartForgetsEveryChangeAndItsMemory) {
+  History history;
+  history.write(api::kNode, 30, 100'000);
+  history.ring.start(history.version);
+  EXPECT_EQ(history.ring.bytes(), 0u);
+  Position position{history.ring.sequence_after(0), history.version};
+  api::Change change;
+  EXPECT_EQ(history.ring.read(position, change), RingRead::kEnd);
+  history.write(api::kNamespace, 30, 100'000);
+  EXPECT_TRUE(history.reaches(45, api::kNamespace));
+}
+
+TEST(Ring, AWatcherThatKeepsUpOutlivesTheOldestChanges) {
+  History history;
+  history.ring = Ring({.changes = 2});
+  history.write(api::kNode, 2, 10);
+  const size_t bytes = history.ring.bytes();
+  Position position;
+  api::Change change;
+  for (uint64_t version = 1; version < 6; ++version) {
+    ASSERT_EQ(history.ring.read(position, change), RingRead::kChange);
+    EXPECT_EQ(change.version, version);
+    history.write(api::kNode, 1, 10);
+  }
+  EXPECT_EQ(history.ring.bytes(), bytes);
+  EXPECT_FALSE(history.reaches(0, api::kNamespace));
+}
+
+TEST(Ring, CountsTheStateBeforeAChangeUnlessItHoldsItAlready) {
+  const auto object = [](uint64_t version) {
+    return *api::make_object(api::kNode,
+                             join({R"({"kind":"Node","apiVersion":"v1","metadata":{"name":")",
+                                   std::string(10'000, 'n'), "\"}}"}),
+                             version);
+  };
+  Ring ring({});
+  ring.start(1);
+  for (const uint64_t version : {2, 3})
+    ring.push({api::ChangeType::kModified, version, object(version - 1), object(version)}, Mono{});
+  EXPECT_EQ(ring.bytes() / object(1)->bytes(), 3u);
+}
+
 }  // namespace
 }  // namespace coracle::store

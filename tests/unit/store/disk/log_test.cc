@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "port/sim/world.h"
+#include "store/disk/later_format.h"
 #include "store/disk/record.h"
 #include "store/entry.h"
 #include "store/ring.h"
@@ -32,6 +33,7 @@ struct LogTest : ::testing::Test {
                      uint64_t first = 0,
                      uint64_t term = 1) {
     std::vector<LogItem> items;
+    items.reserve(payloads.size());
     if (first == 0) first = log.end().next_index;
     for (const std::string& payload : payloads)
       items.push_back({RecordType::kEntry, first++, term, 0, payload, 0});
@@ -40,7 +42,7 @@ struct LogTest : ::testing::Test {
   static bool write(Log& log, const std::vector<LogItem>& items) {
     auto planned = log.plan(items);
     if (!planned || !planned->perform()) return false;
-    log.appended(std::move(*planned));
+    log.appended(*planned);
     return true;
   }
   static std::vector<std::string> read(const Log& log, uint64_t low, uint64_t high) {
@@ -299,6 +301,30 @@ TEST(Ring, ForgetsByAgeOnlyBeyondAQuarterOfItsBytes) {
   }
   EXPECT_FALSE(ring.reaches(0, {}));
   EXPECT_LE(ring.bytes(), one * 400);
+}
+
+TEST(LogPoint, IsDecodedAsItWasEncoded) {
+  std::string bytes;
+  LogPoint{1, 2, 3, 4, 5, 6, 7, 8}.encode(bytes);
+  const LogPoint point = LogPoint::decode(bytes.data());
+  EXPECT_EQ(std::tuple(point.sequence, point.offset, point.chain, point.batch, point.next_index,
+                       point.term, point.vote, point.commit),
+            std::tuple(1u, 2u, 3u, 4u, 5u, 6u, 7u, 8u));
+}
+
+TEST(SegmentHeader, IsReadCompletelyAndOnlyIfItIsWholeAndIntact) {
+  std::string bytes;
+  put_segment_header(bytes, {{0, 1, 2, 3}, 4, 5, 6, 7, 8});
+  const SegmentHeader header = get_segment_header(bytes + "a record").value();
+  EXPECT_EQ(std::tuple(header.previous, header.batch, header.base, header.sequence,
+                       header.first_index, header.term, header.vote, header.commit),
+            std::tuple(1u, 2u, 3u, 4u, 5u, 6u, 7u, 8u));
+  EXPECT_FALSE(get_segment_header("short"));
+  bytes[16] = 2;
+  EXPECT_FALSE(get_segment_header(bytes));
+  bytes[16] = 9;
+  EXPECT_TRUE(check_segment_format(bytes) && check_segment_format("short"))
+      << "damage is no later format";
 }
 
 }  // namespace

@@ -96,5 +96,14 @@ TEST(Pack, SurvivesAnyBytes) {
   }
 }
 
+TEST(Pack, ARepetitionOfUnknownTextTakesAFewBytes) {
+  std::string text;
+  for (uint32_t i = 1; i <= 60; ++i)
+    text += std::to_string(i * 2654435761u % 100'000);
+  const std::string plain(300, 'x');
+  EXPECT_LE(pack(plain + text + text).size(), pack(plain + text).size() + 8);
+  EXPECT_LT(pack(plain).size(), 16u);
+}
+
 }  // namespace
 }  // namespace coracle::store

@@ -45,5 +45,13 @@ TEST(Heartbeat, TrimsTheHistoryOnlyAfterItsRequest) {
   EXPECT_LT(bench.store->figures().memory_bytes, before / 2);
 }
 
+TEST(Heartbeat, IsOnlyTheRenewalOfANodeOrALease) {
+  const std::string text = node("10:00", "True", "10:00");
+  EXPECT_FALSE(is_heartbeat(*api::make_object(api::kNode, text, 1).value(), text + " "));
+  const std::string map = config_map("d", "a", "1");
+  EXPECT_FALSE(is_heartbeat(*api::make_object(api::kConfigMap, map, 1).value(), map));
+  EXPECT_FALSE(has_heartbeats(api::kConfigMap));
+}
+
 }  // namespace
 }  // namespace coracle::store
