@@ -134,11 +134,12 @@ Result<> forget_missing_log(const StoreOptions& options, port::Disk& disk) {
   TRY(writer->sync_commits(true));
   TRY(writer->begin());
   TRY(writer->commit(*applied));
-  TRY(Log::open({directory + "/log",
+  // A log that a power cut has left incomplete would count as damaged.
+  TRY(Log::open({directory + "/log.new",
                  options.segment_bytes != 0 ? options.segment_bytes : limits::kSegmentBytes,
                  options.segments != 0 ? options.segments : limits::kSegments},
                 disk));
-  return {};
+  return disk.rename(directory + "/log.new", directory + "/log");
 }
 
 struct StateFacts {

@@ -120,10 +120,10 @@ TEST_F(LifecycleTest, AnUnusedSegmentThatIsCutShortIsDamage) {
 TEST_F(LifecycleTest, AResetWithoutTheLogNeverLetsTheOldMemberStartAgain) {
   bench.put("a", "1");
   close();
+  ASSERT_TRUE(disk.remove_tree("/store/log") && disk.sync_file_system("/"));
   Vault vault;
   for (uint64_t step = 1; bench.store == nullptr; ++step) {
     ASSERT_LT(step, 200u);
-    ASSERT_TRUE(disk.remove_tree("/store/log") && disk.sync_file_system("/"));
     disk.faults().power_off_at = disk.platter().operations() + step;
     const bool is_reset = reset_store(bench.options, vault, disk).has_value();
     disk.power_off();

@@ -119,6 +119,23 @@ TEST(Reset, LeavesTheOldMemberOrTheNewClusterAfterAPowerCutAtAnyStep) {
   EXPECT_GT(new_clusters, 5);
 }
 
+TEST(Reset, IsCompletedButNotRepeatedAfterAPowerCut) {
+  Outage uninterrupted(3);
+  const uint64_t first_version = uninterrupted.reset()->first_version;
+  for (uint64_t step = 1;; ++step) {
+    SCOPED_TRACE(step);
+    Outage outage(3);
+    port_sim::SimDisk& disk = outage.disk();
+    disk.faults().power_off_at = disk.platter().operations() + step;
+    if (outage.reset()) break;
+    disk.power_on();
+    if (!reset_was_interrupted(outage.survivor->options.directory, disk)) continue;
+    const Result<RecoveryReport> second = outage.reset();
+    ASSERT_TRUE(second) << second.error().message;
+    EXPECT_EQ(second->first_version, first_version);
+  }
+}
+
 TEST(Reset, LiftsAFenceAndGoesAboveTheClusterThatSetIt) {
   Outage outage(1);
   const uint64_t later = recovered_cluster_id(100 * kVersionJump, 5);
