@@ -30,14 +30,14 @@ PodRecord torn_record(const NodeContext& node, const std::string& uid) {
 void adopt_directory(const PodDependencies& dependencies, const std::string& uid) {
   NodeContext& node = dependencies.context.node;
   PodTable& pods = dependencies.context.pods;
-  Result<PodRecord> record =
+  const Result<std::string> text =
       read_pod_record(node.ports.disk, node.pod_directory(uid), node.pod_run_directory(uid));
-  const bool is_readable = record.has_value();
+  Result<PodRecord> record = text ? parse_record(*text) : Result<PodRecord>(text.error());
   if (!record || record->uid != uid) record = torn_record(node, uid);
   const api::State& state = node.client.state();
   const api::ObjectRef pod = state.get(api::kPod, record->ns, record->name);
   const bool is_unreadable = !pod && !state.lacks(api::kPod, record->ns, record->name);
-  if (pod && is_static_uid(uid) && !is_readable) {
+  if (pod && is_static_uid(uid) && !text) {
     // It has its directory, with its manifest, before it is admitted.
     const Result<std::vector<std::string>> files = node.ports.disk.list(node.pod_directory(uid));
     if (files && files->size() == 1) return;

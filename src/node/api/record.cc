@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/api/record.h"
 
+#include <algorithm>
 #include <array>
+#include <numeric>
 
 #include "base/bytes.h"
 #include "json/utf8.h"
@@ -195,8 +197,24 @@ ContainerState read_state(json::Node from) {
 
 }  // namespace
 
-std::string record_text(const PodRecord& record) {
+std::string container_text(const ContainerState& state) {
   std::string text;
+  json::Writer out(text);
+  write_state(out, state);
+  return text;
+}
+
+std::string record_text(const PodRecord& record) {
+  std::vector<std::string> containers(record.containers.size());
+  std::ranges::transform(record.containers, containers.begin(), container_text);
+  return record_text(record, containers);
+}
+
+std::string record_text(const PodState& record, std::span<const std::string> containers) {
+  std::string text;
+  text.reserve(std::accumulate(
+      containers.begin(), containers.end(), size_t{512},
+      [](size_t bytes, const std::string& each) { return bytes + each.size() + 1; }));
   json::Writer out(text);
   out.begin_object();
   out.member("uid", std::string_view(record.uid));
@@ -215,8 +233,8 @@ std::string record_text(const PodRecord& record) {
   if (record.is_rejected) out.member("rejected", true);
   out.key("containers");
   out.begin_array();
-  for (const ContainerState& state : record.containers)
-    write_state(out, state);
+  for (const std::string& container : containers)
+    out.raw(container);
   out.end_array();
   out.end_object();
   return text;

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -165,6 +166,9 @@ void align(PodRecord& record, json::Node pod);
 void forget_back_off(PodRecord& record);
 
 std::string record_text(const PodRecord& record);
+// The same from parts, for a caller that keeps the texts of containers that have not changed.
+std::string container_text(const ContainerState& state);
+std::string record_text(const PodState& record, std::span<const std::string> containers);
 Result<PodRecord> parse_record(std::string_view text);
 
 // The same 64 hex digits for the same attempt, in every life of the daemon.

@@ -13,10 +13,6 @@ namespace {
 constexpr size_t kRecordBlockBytes = 4096;
 constexpr const char* kDeferredRecord = "/deferred-record";
 
-std::string deferred_head(uint32_t checksum, Deferred extent) {
-  return join({std::to_string(checksum), extent == Deferred::kWhole ? "\n" : " changes\n"});
-}
-
 class RecordSyncJob final : public port::Job {
  public:
   RecordSyncJob(port::Disk& disk, std::string directory)
@@ -39,9 +35,11 @@ class RecordSyncJob final : public port::Job {
 
 Result<> write_record_file(port::Disk& disk,
                            const std::string& path,
-                           std::string text,
+                           std::string_view text,
                            Writeback writeback) {
-  if (text.size() < kRecordBlockBytes) text.resize(kRecordBlockBytes, ' ');
+  std::string padded;
+  if (text.size() < kRecordBlockBytes)
+    text = padded.append(text).append(kRecordBlockBytes - text.size(), ' ');
   const Result<port::FileStat> old = disk.stat(path);
   const bool is_in_place = old && old->size == kRecordBlockBytes && text.size() == old->size;
   const std::string written = is_in_place ? path : path + ".new";
@@ -63,10 +61,9 @@ uint32_t record_checksum(std::string_view text) {
 Result<> defer_record(port::Disk& disk,
                       const std::string& run_directory,
                       uint32_t replaced_checksum,
-                      Deferred extent,
                       std::string_view text) {
   return write_record_file(disk, run_directory + kDeferredRecord,
-                           join({deferred_head(replaced_checksum, extent), text}),
+                           join({std::to_string(replaced_checksum), "\n", text}),
                            Writeback::kLater);
 }
 
@@ -74,22 +71,13 @@ void remove_deferred_record(port::Disk& disk, const std::string& run_directory) 
   static_cast<void>(disk.remove(run_directory + kDeferredRecord));
 }
 
-Result<PodRecord> read_pod_record(port::Disk& disk,
-                                  const std::string& data_directory,
-                                  const std::string& run_directory) {
-  const std::string text = TRY(disk.read_file(data_directory + "/record.json"));
+Result<std::string> read_pod_record(port::Disk& disk,
+                                    const std::string& data_directory,
+                                    const std::string& run_directory) {
+  std::string text = TRY(disk.read_file(data_directory + "/record.json"));
   const Result<std::string> deferred = disk.read_file(run_directory + kDeferredRecord);
-  if (!deferred) return parse_record(text);
-  const uint32_t checksum = record_checksum(text);
-  const std::string_view newer = std::string_view(*deferred).substr(deferred->find('\n') + 1);
-  if (deferred->starts_with(deferred_head(checksum, Deferred::kWhole))) return parse_record(newer);
-  PodRecord record = TRY(parse_record(text));
-  if (!deferred->starts_with(deferred_head(checksum, Deferred::kChangedContainers))) return record;
-  PodRecord changes = TRY(parse_record(newer));
-  for (ContainerState& changed : changes.containers) {
-    if (ContainerState* state = record.find(changed.name)) *state = std::move(changed);
-  }
-  return record;
+  const std::string head = std::to_string(record_checksum(text)) + "\n";
+  return deferred && deferred->starts_with(head) ? deferred->substr(head.size()) : text;
 }
 
 }  // namespace coracle::node

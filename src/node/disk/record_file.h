@@ -6,7 +6,6 @@
 #include <string>
 
 #include "base/result.h"
-#include "node/api/record.h"
 #include "port/disk.h"
 #include "port/jobs.h"
 
@@ -19,7 +18,7 @@ enum class Writeback : uint8_t { kLater, kNow };
 // A process that dies leaves the old text or the new one.
 Result<> write_record_file(port::Disk& disk,
                            const std::string& path,
-                           std::string text,
+                           std::string_view text,
                            Writeback writeback);
 
 // Makes the record in this directory of a Pod durable, on the job queue.
@@ -27,17 +26,15 @@ void sync_record_later(port::JobQueue& job_queue, port::Disk& disk, std::string 
 
 // A deferred record lies in the Pod's run directory, and replaces only the record on the data disk
 // that has this checksum: the daemon may have died after it wrote a newer one there.
-enum class Deferred : uint8_t { kWhole, kChangedContainers };
 uint32_t record_checksum(std::string_view text);
 Result<> defer_record(port::Disk& disk,
                       const std::string& run_directory,
                       uint32_t replaced_checksum,
-                      Deferred extent,
                       std::string_view text);
 void remove_deferred_record(port::Disk& disk, const std::string& run_directory);
 // The newer of the two.
-Result<PodRecord> read_pod_record(port::Disk& disk,
-                                  const std::string& data_directory,
-                                  const std::string& run_directory);
+Result<std::string> read_pod_record(port::Disk& disk,
+                                    const std::string& data_directory,
+                                    const std::string& run_directory);
 
 }  // namespace coracle::node

@@ -14,7 +14,7 @@
 namespace coracle::node {
 namespace {
 
-constexpr size_t kDeferredContainersMax = 16;
+constexpr size_t kUncachedContainersMax = 16;
 constexpr Duration kDeferralMax = minutes(6 * 60);
 
 // All that stays the same while a container fails again and again in the same way.
@@ -28,6 +28,16 @@ ContainerState loop_state(const ContainerState& state) {
     reduced.ended->reason = last->reason;
   }
   return reduced;
+}
+
+size_t finished_init_containers(json::Node pod, const PodRecord& record) {
+  size_t count = 0;
+  for (const ContainerSpec& spec : containers_of(pod)) {
+    const ContainerState& state = record.containers[count];
+    if (!spec.init || state.run != RunState::kTerminated || will_restart(pod, spec, state)) break;
+    ++count;
+  }
+  return record.phase == Phase::kRunning ? count : 0;
 }
 
 bool write_to_disk(const NodeFiles& files,
@@ -80,42 +90,15 @@ RecordWriter::Loops RecordWriter::find_loops(const api::ObjectRef& pod) const {
   return loops;
 }
 
-// False: the whole record must be written. Doing that for each init container would be quadratic.
-bool RecordWriter::defer_changes(const api::ObjectRef& pod) {
-  const size_t count = record_.containers.size();
-  if (count <= kDeferredContainersMax || !pod || is_initialized(trees_.get(pod)->root, record_)) {
-    base_.reset();
-    return false;
-  }
-  PodRecord changes{record_, {}};
-  const bool has_base = base_ && base_->containers.size() == count &&
-                        record_text(changes) == record_text({*base_, {}});
-  for (size_t i = 0; has_base && i < count; ++i) {
-    if (record_.containers[i] != base_->containers[i])
-      changes.containers.push_back(record_.containers[i]);
-  }
-  if (!has_base || changes.containers.size() > kDeferredContainersMax) {
-    base_ = record_;
-    return false;
-  }
-  std::string text = record_text(changes);
-  if (text == saved_) return true;
-  saved_ = std::move(text);
-  is_deferred_ = true;
-  const auto write = [&disk = around_.disk, directory = around_.pod_run_directory(record_.uid),
-                      replaced = disk_checksum_, changed = saved_] {
-    return defer_record(disk, directory, replaced, Deferred::kChangedContainers, changed)
-        .has_value();
-  };
-  jobs_.run(write, [this](bool is_written) { on_saved(is_written); });
-  return true;
-}
-
 void RecordWriter::save(const api::ObjectRef& pod) {
   Loops loops = find_loops(pod);
-  if (defer_changes(loops.key.empty() ? pod : api::ObjectRef())) return;
-  std::string text = record_text(record_);
-  if (text == saved_ && loops.key == disk_key_) return;
+  const bool is_cached = record_.containers.size() > kUncachedContainersMax;
+  if (is_cached &&
+      !texts_.update(record_, finished_init_containers(trees_.get(pod)->root, record_)) && saved_ &&
+      loops.key == disk_key_)
+    return;
+  std::string text = is_cached ? texts_.text(record_) : record_text(record_);
+  if (saved_ && text == *saved_ && loops.key == disk_key_) return;
   // Between two containers: then the disk has a crash together with its log.
   const Mono now = around_.ports.clock.now();
   const bool is_due = now >= flush_at_ && !loops.is_any_alive;
@@ -124,15 +107,14 @@ void RecordWriter::save(const api::ObjectRef& pod) {
     disk_key_ = std::move(loops.key);
     flush_at_ = loops.is_any_alive ? now : now + kDeferralMax;
   }
-  saved_ = std::move(text);
+  saved_ = std::make_shared<const std::string>(std::move(text));
   submit();
 }
 
 void RecordWriter::flush() {
   if (!std::exchange(is_deferred_, false) && !(jobs_.is_isolated() && jobs_.is_pending())) return;
   jobs_.end_isolation();
-  if (std::exchange(base_, std::nullopt)) saved_ = record_text(record_);
-  if (!saved_.empty()) submit();
+  if (saved_) submit();
 }
 
 void RecordWriter::submit() {
@@ -140,23 +122,24 @@ void RecordWriter::submit() {
   const bool is_urgent = record_.phase == Phase::kRunning || record_.phase == Phase::kEnded;
   const bool is_new_phase = std::exchange(saved_phase_, record_.phase) != record_.phase;
   const Writeback writeback = is_urgent && is_new_phase ? Writeback::kNow : Writeback::kLater;
-  if (!is_deferred_) disk_checksum_ = record_checksum(saved_);
-  const auto write = [files = around_.files(), record = record_, text = saved_, writeback,
-                      is_deferred = is_deferred_, replaced = disk_checksum_] {
-    if (is_deferred && defer_record(files.disk, files.pod_run_directory(record.uid), replaced,
-                                    Deferred::kWhole, text))
+  if (!is_deferred_) disk_checksum_ = record_checksum(*saved_);
+  // The states serve only the logs, which are in memory only after a restart.
+  const bool needs_states =
+      record_.phase == Phase::kEnded ||
+      std::ranges::any_of(record_.containers, [](const auto& each) { return each.attempt > 0; });
+  auto write = [files = around_.files(), record = needs_states ? record_ : PodRecord{record_, {}},
+                text = saved_, writeback, is_deferred = is_deferred_, replaced = disk_checksum_] {
+    if (is_deferred &&
+        defer_record(files.disk, files.pod_run_directory(record.uid), replaced, *text))
       return true;
-    return write_to_disk(files, record, text, writeback) && !is_deferred;
+    return write_to_disk(files, record, *text, writeback) && !is_deferred;
   };
-  jobs_.run(write, [this](bool is_as_expected) { on_saved(is_as_expected); });
-}
-
-// If the disk does not hold what was expected, the next save writes the whole record to it.
-void RecordWriter::on_saved(bool is_as_expected) {
-  if (is_as_expected) return;
-  saved_.clear();
-  disk_key_.clear();
-  base_.reset();
+  // If the disk does not hold what was expected, the next save writes the whole record to it.
+  jobs_.run(std::move(write), [this](bool is_as_expected) {
+    if (is_as_expected) return;
+    saved_.reset();
+    disk_key_.clear();
+  });
 }
 
 }  // namespace coracle::node

@@ -2,10 +2,9 @@
 // Saves a Pod's record, in a job. A change that is only one more round of a crash loop is deferred:
 // it goes to the run directory, where the next daemon finds it, and reaches the data disk with the
 // next other change, or after six hours. So do the logs of that round.
-// While a Pod with many containers is initialized, the few that have changed are deferred too. A
-// power cut, which loses them, makes the init containers start over anyway.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "api/object.h"
@@ -13,6 +12,7 @@
 #include "node/host/node_context.h"
 #include "node/pod/pod_jobs.h"
 #include "node/pod/pod_tree_cache.h"
+#include "node/pod/record_text_cache.h"
 
 namespace coracle::node {
 
@@ -35,21 +35,19 @@ class RecordWriter {
   };
   Loops find_loops(const api::ObjectRef& pod) const;
   bool is_looping(json::Node pod, size_t container) const;
-  bool defer_changes(const api::ObjectRef& pod);
   void submit();
-  void on_saved(bool is_as_expected);
 
   NodeContext& around_;
   PodTreeCache& trees_;
   PodJobs& jobs_;
   const PodRecord& record_;
-  std::string saved_;  // the last text, wherever it went
+  std::shared_ptr<const std::string> saved_;  // the last text, wherever it went; may be null
   Phase saved_phase_;
   bool is_deferred_ = false;
   uint32_t disk_checksum_ = 0;  // of the text on the data disk
   std::string disk_key_;
   Mono flush_at_;
-  std::optional<PodRecord> base_;  // as on the data disk, while changed containers are deferred
+  RecordTextCache texts_;  // only of a Pod with many containers
 };
 
 }  // namespace coracle::node

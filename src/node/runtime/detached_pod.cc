@@ -56,8 +56,9 @@ DetachedPod::DetachedPod(const DetachedPodPorts& ports,
 
 // Without a record no container is known, and the sandbox ends at once.
 void DetachedPod::load() {
-  if (Result<PodRecord> record = read_pod_record(ports_.disk, directory_, run_directory_))
-    record_ = std::move(*record);
+  if (const auto text = read_pod_record(ports_.disk, directory_, run_directory_)) {
+    if (Result<PodRecord> record = parse_record(*text)) record_ = std::move(*record);
+  }
   if (const auto text = ports_.disk.read_file(directory_ + kShutdownSpecFile)) {
     if (const Result<json::Node> saved = tree_.parse(*text)) pod_ = *saved;
   }

@@ -1,7 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include <set>
-
-#include "node/disk/record_file.h"
 #include "tests/unit/node/agent_fixture.h"
 
 namespace coracle::node {
@@ -40,25 +37,19 @@ class ManyInitContainersTest : public AgentTest {
   std::string uid_;
 };
 
-TEST_F(ManyInitContainersTest, TheWholeRecordIsRarelyWrittenAndANewDaemonStillFindsEachChange) {
-  std::set<std::string> texts;
-  for (size_t i = 0; i < kInitContainers - 1; ++i) {
+TEST_F(ManyInitContainersTest, TheRecordOnTheDataDiskShowsEachChange) {
+  for (size_t i = 0; i < kInitContainers; ++i) {
     finish(i);
-    texts.insert(on_data_disk());
-    ASSERT_EQ(finished(read_pod_record(machine_.disk(), "/data/pods/" + uid_, "/run/pods/" + uid_)),
-              i + 1);
+    const Result<PodRecord> record = parse_record(on_data_disk());
+    ASSERT_EQ(finished(record), i + 1);
+    ASSERT_EQ(record->containers[i + 1].run, RunState::kRunning);
   }
-  EXPECT_LE(texts.size(), kInitContainers / 10);
-  finish(kInitContainers - 1);
-  EXPECT_EQ(finished(parse_record(on_data_disk())), kInitContainers);
 }
 
-TEST_F(ManyInitContainersTest, ADaemonThatStopsWritesTheWholeRecord) {
+TEST_F(ManyInitContainersTest, ANewDaemonStartsNoneTwice) {
   for (size_t i = 0; i < 3; ++i)
     finish(i);
-  ASSERT_EQ(finished(parse_record(on_data_disk())), 0u);
   stop_agent();
-  EXPECT_EQ(finished(parse_record(on_data_disk())), 3u);
   start();
   finish(3);
   EXPECT_EQ(sandboxes_.only().starts.size(), 5u);
