@@ -19,6 +19,7 @@ namespace coracle::port_linux {
 namespace {
 
 constexpr Duration kTryAgain = milliseconds(100);
+constexpr Duration kEndsWithin = seconds(10);
 constexpr size_t kTriesMax = 300;
 constexpr const char* kLeftoverFiles[] = {"shim", "shim.sock"};
 constexpr const char* kLeftoverTrees[] = {"c", "crun", "kept"};
@@ -189,6 +190,15 @@ void ShimSandbox::end() {
   ending_ = true;
   starts_.clear();
   send(fields({"end"}));
+  end_deadline_ = LoopClock(owner_.loop()).timer(*this);
+  end_deadline_->arm(owner_.loop().now() + kEndsWithin);
+}
+
+// A shim that does not end is killed, and the sweep then does its work.
+void ShimSandbox::on_alarm(port::Timer& timer) {
+  if (&timer == retry_.get()) return connect();
+  if (const Result<int64_t> shim = living_shim())
+    static_cast<void>(owner_.processes().signal(*shim, SIGKILL));
 }
 
 void ShimSandbox::send(const std::string& record) {

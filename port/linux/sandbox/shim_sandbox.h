@@ -51,7 +51,7 @@ class ShimSandbox : public port::Sandbox,
   void on_bytes(std::string_view bytes) override;
   void on_closed(std::string_view why) override;
   void on_exit(int code, int signal) override;  // of the shim, or of the sweeping one
-  void on_alarm(port::Timer&) override { connect(); }
+  void on_alarm(port::Timer& timer) override;
   void run_deferred() override;
   Result<int64_t> living_shim();  // kNotFound: it is dead
   std::optional<std::string> next_record();
@@ -72,6 +72,7 @@ class ShimSandbox : public port::Sandbox,
   std::unique_ptr<port::Stream> stream_;
   std::unique_ptr<port::Process> process_;
   std::unique_ptr<port::Timer> retry_;
+  std::unique_ptr<port::Timer> end_deadline_;
   size_t tries_ = 0;  // to connect, since it answered last
   std::string received_;
   std::string why_lost_;

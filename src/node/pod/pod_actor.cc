@@ -21,7 +21,7 @@ namespace {
 
 constexpr size_t kRoundsMax = 16;  // of deciding in one turn; more would be a bug, not work
 constexpr Duration kSandboxEndPoll = milliseconds(500);
-constexpr Duration kSandboxEndWaitMax = seconds(10);
+constexpr Duration kSandboxEndWaitMax = seconds(30);  // A shim is killed well before that.
 constexpr ptrdiff_t kPodsInTransitMax = 16;
 constexpr Duration kTransitCountsFor = seconds(5);  // One that hangs delays no other.
 constexpr Duration kTransitPoll = milliseconds(50);
@@ -34,7 +34,7 @@ PodActor::PodActor(const PodDependencies& dependencies, PodRecord record)
     : dependencies_(dependencies),
       context_(dependencies.context, std::move(record), *this) {
   recall_start();
-  record_.stopping_since = context_.now();
+  ended_at_ = record_.stopping_since = context_.now();
   for (ContainerState& state : record_.containers)
     state.not_before = context_.now();
   record_.last_ip = record_.ip;
@@ -410,7 +410,7 @@ Mono PodActor::status_not_before() const {
 }
 
 // Servers remove a finished Pod as soon as anybody deletes it, so its sandbox must end first. One
-// that hangs does not hide the result of a Pod that nobody has deleted.
+// that a hung disk holds up does not hide the result of a Pod that nobody has deleted.
 bool PodActor::holds_final_status() {
   if (record_.phase != Phase::kEnded || !sandbox_.exists()) return false;
   if (context_.object->deleting()) return true;

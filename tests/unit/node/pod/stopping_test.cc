@@ -60,7 +60,7 @@ TEST_F(StoppingTest, AFinishedPodIsReportedAfterItsShimHasEndedOrHangs) {
   run(seconds(1));
   sandboxes_.delays_ends = true;
   sandboxes_.exit("web-0", 0);
-  run(seconds(9));
+  run(seconds(29));
   EXPECT_EQ(status()["phase"].string(), "Running");  // Servers remove an ended Pod at once.
   run(seconds(2));
   EXPECT_EQ(status()["phase"].string(), "Succeeded");

@@ -84,6 +84,16 @@ TEST_F(SandboxTest, SurvivesTheDaemonAndTellsWhatHappenedMeanwhile) {
   EXPECT_TRUE(wait([&] { return lines("stay-0").size() > 5; }));
 }
 
+TEST_F(SandboxTest, AShimThatDoesNotEndIsKilled) {
+  create();
+  const auto shim = static_cast<pid_t>(sandbox_->pid());
+  ::kill(shim, SIGSTOP);
+  sandbox_->end();
+  const bool has_ended = wait([&] { return notes_.lost == 1; });
+  if (!has_ended) ::kill(shim, SIGKILL);
+  EXPECT_TRUE(has_ended);
+}
+
 TEST_F(SandboxTest, DeadShimIsNoticedAndItsContainersAreKilled) {
   create();
   sandbox_->start(container("done-0", "exit 4"));
