@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 
 #include "api/client.h"
 #include "api/writer.h"
@@ -30,7 +31,8 @@ class JoinTokenCorrection final {
   api::Client& client_;
   port::Clock& clock_;
   Mono watch_until_;
-  Wall estimate_;  // at the step
+  std::set<uint64_t> corrected_;  // the versions that its own writes have made
+  Wall estimate_;                 // at the step
   Duration step_;
   const uint64_t since_version_;  // older tokens may have expired while the servers were off
   api::Writer writer_{

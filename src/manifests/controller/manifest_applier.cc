@@ -28,7 +28,6 @@ ManifestApplier::ManifestApplier(const Context& context,
                                  std::string node_name)
     : context_(context),
       node_name_(std::move(node_name)),
-      timer_(context.clock.timer(*this)),
       scan_timer_(context.clock.timer(*this)) {
   if (!config.firmware_manifests.empty()) directories_.push_back(config.firmware_manifests);
   directories_.push_back(config.data_dir + "/manifests");
@@ -51,7 +50,7 @@ void ManifestApplier::stop() {
   subscription_.cancel();
   watches_.clear();
   warnings_.reset();
-  timer_->disarm();
+  writer_.cancel();
   scan_timer_->disarm();
 }
 
@@ -59,12 +58,12 @@ void ManifestApplier::stop() {
 
 void ManifestApplier::wake() {
   is_pass_due_ = true;
-  if (!is_busy_) timer_->arm(context_.clock.now());
+  writer_.schedule_now();
 }
 
 void ManifestApplier::on_files_changed() {
   is_scan_due_ = true;
-  backoff_.reset();
+  writer_.continue_after({});
   wake();
 }
 
@@ -84,13 +83,15 @@ void ManifestApplier::scan_again_at(Mono time) {
   scan_timer_->arm(*next_scan_);
 }
 
-void ManifestApplier::on_alarm(port::Timer& timer) {
-  if (&timer == scan_timer_.get()) {
-    next_scan_.reset();
-    is_scan_due_ = true;
-    return wake();
-  }
-  ASSERT(!is_busy_);  // one scan or pass at a time
+void ManifestApplier::on_alarm(port::Timer&) {
+  next_scan_.reset();
+  is_scan_due_ = true;
+  wake();
+}
+
+// One scan or pass runs at a time, and a pass with a failure counts as one failed write.
+void ManifestApplier::begin_pass() {
+  if (is_busy_ || !(is_pass_due_ || has_failed_)) return;
   if (std::exchange(is_scan_due_, false)) return scan();
   is_pass_due_ = has_failed_ = false;
   if (scan_.files.empty() && read_manifest_records(context_.store).empty()) return;
@@ -137,8 +138,10 @@ void ManifestApplier::take_scan(ManifestScan scan) {
 void ManifestApplier::on_confirmed(const Result<>& outcome) {
   if (!outcome || servers().self.empty()) {
     has_failed_ = true;
-    backoff_.set_delay(std::min(backoff_.delay(), kManifestRetryWithoutQuorum));
-    return end_pass();
+    end_pass();
+    if (is_pass_due_ || writer_.backoff_delay() <= kManifestRetryWithoutQuorum) return;
+    writer_.schedule_now();  // A pause never shortens the one before.
+    return writer_.pause(kManifestRetryWithoutQuorum);
   }
   for (const auto& [name, file] : scan_.files) {
     if (!file.digest.empty()) steps_.push_back({Action::kRegister, name});
@@ -164,11 +167,11 @@ void ManifestApplier::end_pass() {
   ASSERT(is_busy_ && steps_.empty());
   is_busy_ = false;
   if (has_failed_)
-    backoff_.next();
+    writer_.back_off();
   else
-    backoff_.reset();
-  if (is_pass_due_ || has_failed_)
-    return timer_->arm(context_.clock.now() + (is_pass_due_ ? Duration{} : backoff_.delay()));
+    writer_.continue_after({});
+  if (is_pass_due_) writer_.schedule_now();
+  if (is_pass_due_ || has_failed_) return;
   if (!next_scan_) progress_.clear();  // or a file that waits for pruning would be applied again
   reported_.clear();
   has_objects_ = false;
@@ -383,7 +386,7 @@ bool ManifestApplier::begin_replacement(const Step& step, const Error& refusal) 
 void ManifestApplier::fail_step(const Step& step, const Error& error) {
   has_failed_ = progress_[step.file].has_failed = true;
   const bool is_final = error.code == Code::kInvalid || error.code == Code::kBadRequest;
-  if (!is_final && backoff_.delay() < kReportAfterBackOff) return;
+  if (!is_final && writer_.backoff_delay() < kReportAfterBackOff) return;
   std::string subject = join({step.file, ": cannot write its record"});
   if (step.action == Action::kDelete)
     subject = join(

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "api/writer.h"
 #include "base/backoff.h"
 #include "cluster/report/node_warnings.h"
 #include "manifests/api/applier.h"
@@ -68,11 +69,12 @@ class ManifestApplier final : port::FileEvents, port::Alarm {
   void on_files_changed() override;
   void on_standing();
   void on_change(const api::Change& change);
-  void on_alarm(port::Timer& timer) override;
+  void on_alarm(port::Timer&) override;
   void on_confirmed(const Result<>& outcome);
   void on_answer(Result<api::ObjectRef> answer);
 
   void wake();
+  void begin_pass();
   void scan();
   void take_scan(ManifestScan scan);
   void run_steps();
@@ -107,7 +109,6 @@ class ManifestApplier final : port::FileEvents, port::Alarm {
   std::map<std::string, Progress> progress_;
   std::set<std::string> reported_;
   std::unique_ptr<NodeWarnings> warnings_;
-  Backoff backoff_{milliseconds(100), minutes(5)};
   uint64_t written_over_ = 0;  // the version that the last write of a record expected
   bool is_scan_due_ = true;
   bool is_pass_due_ = false;
@@ -115,7 +116,10 @@ class ManifestApplier final : port::FileEvents, port::Alarm {
   bool has_objects_ = false;  // scan_ keeps them only while there is work
   bool has_failed_ = false;
   bool is_stopped_ = false;
-  std::unique_ptr<port::Timer> timer_;
+  api::Writer writer_{context_.client,
+                      context_.clock,
+                      {{milliseconds(100), minutes(5)}},
+                      {this, &ManifestApplier::begin_pass}};
   std::unique_ptr<port::Timer> scan_timer_;
   std::unique_ptr<port::JobQueue> job_queue_ =
       context_.queues.create("manifests", port::Priority::kLow);

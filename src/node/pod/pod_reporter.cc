@@ -96,8 +96,10 @@ void PodReporter::on_status_answer(const Result<api::ObjectRef>& answer) {
     done_version_ = *answer ? (*answer)->version() : 0;
     return;
   }
-  // A policy, or the limit on the size of annotations, must not hold back the status.
   const Code code = answer.error().code;
+  // The back-off does not grow, because the version that has won arrives soon.
+  if (code == Code::kConflict) writer_.continue_after({});
+  // A policy, or the limit on the size of annotations, must not hold back the status.
   if (sends_networks_ && (code == Code::kInvalid || code == Code::kForbidden ||
                           code == Code::kBadRequest || code == Code::kTooLarge)) {
     networks_not_before_ = context_.now() + minutes(10);

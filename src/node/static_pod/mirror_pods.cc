@@ -12,9 +12,6 @@ namespace coracle::node {
 
 namespace {
 
-constexpr Duration kMirrorRetryMax = seconds(10);
-constexpr Duration kMirrorRetryRefused = minutes(5);
-
 std::string mirror_body(json::Node pod, const api::Object& node) {
   const json::Node metadata = pod["metadata"];
   metadata.object("annotations").set(kMirrorAnnotation, metadata["uid"].string());
@@ -68,7 +65,7 @@ MirrorPods::MirrorPods(api::Client& client,
       source_(source) {}
 
 MirrorPods::Entry::Entry(MirrorPods& owner, const PodName& name)
-    : writer(owner.client_, owner.clock_, {{milliseconds(100), kMirrorRetryMax}}, [&owner, name] {
+    : writer(owner.client_, owner.clock_, {{milliseconds(100), seconds(10)}}, [&owner, name] {
         owner.reconcile(name);
       }) {}
 
@@ -126,6 +123,8 @@ std::optional<api::Call> MirrorPods::next_call(const PodName& name, Entry& entry
     // Only a finalizer keeps it then.
     if (mirror["metadata"]["deletionGracePeriodSeconds"].integer(1) == 0) return std::nullopt;
     call.verb = api::CallVerb::kDelete;
+    // kubectl waits until it sees no Pod of that name, and would miss too short a gap.
+    if (local && !local->deleting() && stored->deleting()) entry.is_deleted_by_user = true;
     call.grace_seconds = is_current ? pod["metadata"]["deletionGracePeriodSeconds"].integer() : 0;
     return call;
   }
@@ -145,15 +144,19 @@ std::optional<api::Call> MirrorPods::next_call(const PodName& name, Entry& entry
 void MirrorPods::on_answer(const PodName& name, const Result<api::ObjectRef>& answer) {
   Entry& entry = entries_.at(name);
   entry.patched_version = answer && *answer ? (*answer)->version() : 0;
-  if (answer) return entry.refusal.clear();
+  if (std::exchange(entry.is_deleted_by_user, false)) entry.writer.pause(seconds(1));
+  if (answer) {
+    entry.refusal_backoff.reset();
+    return entry.refusal.clear();
+  }
   entry.is_due = true;
   const Code code = answer.error().code;
   const bool is_refusal = code == Code::kForbidden || code == Code::kInvalid ||
                           code == Code::kBadRequest || code == Code::kNotFound;
+  if (!is_refusal) return;
+  entry.writer.pause(entry.refusal_backoff.next());
   // A new cluster refuses it for a moment, until it has its namespaces.
-  if (!is_refusal || entry.writer.backoff_delay() < milliseconds(500)) return;
-  if (entry.writer.backoff_delay() == kMirrorRetryMax) entry.writer.pause(kMirrorRetryRefused);
-  refuse(name, entry, answer.error().message);
+  if (entry.refusal_backoff.delay() >= seconds(1)) refuse(name, entry, answer.error().message);
 }
 
 void MirrorPods::refuse(const PodName& name, Entry& entry, std::string_view why) {

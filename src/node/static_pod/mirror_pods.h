@@ -42,9 +42,11 @@ class MirrorPods final {
     Entry(MirrorPods& owner, const PodName& name);
 
     api::Writer writer;
+    Backoff refusal_backoff{milliseconds(100), minutes(5)};
     bool is_due = false;
-    std::string refusal;  // as last reported
-    std::string patch;    // the last one, and the version that it made
+    bool is_deleted_by_user = false;  // The call under way completes that.
+    std::string refusal;              // as last reported
+    std::string patch;                // the last one, and the version that it made
     uint64_t patched_version = 0;
   };
 

@@ -89,6 +89,7 @@ class FakeCluster final : public api::Client, api::State, port::TurnEnd {
 
   bool is_unreachable = false;  // calls wait
   bool is_unavailable = false;  // calls fail
+  std::optional<Code> refusal;  // likewise, with this code
   size_t statuses_written = 0;
   mutable size_t objects_read = 0;
   std::vector<std::string> events;  // "Reason: message"
@@ -127,6 +128,7 @@ class FakeCluster final : public api::Client, api::State, port::TurnEnd {
     }
   }
   Result<api::ObjectRef> run(const api::Call& call) {
+    if (refusal) return fail(*refusal, "refused");
     if (is_unavailable) return fail(Code::kUnavailable, "no quorum");
     json::Tree body_tree;
     const Result<json::Node> body =

@@ -184,6 +184,7 @@ void LocalStorage::submit_patch(const api::Object& volume, json::Node patch) {
 
 void LocalStorage::removed(const std::string& name, const Result<>& outcome) {
   if (outcome) {
+    in_use_backoff_.reset();
     kept_.on_data_kept();
     return release(name);
   }
@@ -191,11 +192,12 @@ void LocalStorage::removed(const std::string& name, const Result<>& outcome) {
   // The sandbox of the last Pod may take a moment to end, which is not worth an Event.
   const bool is_in_use = outcome.error().code == Code::kConflict;
   const api::ObjectRef volume = client_.state().get(api::kPersistentVolume, {}, name);
-  if (volume && (!is_in_use || writer_.backoff_delay() > seconds(1)))
+  if (volume && (!is_in_use || in_use_backoff_.delay() > seconds(1)))
     node_.events.warning(*volume, "VolumeFailedDelete", outcome.error().message);
-  if (outcome.error().code == Code::kBadRequest) return;
-  has_failed_work_ = true;
-  if (!writer_.is_paused()) writer_.back_off();
+  if (outcome.error().code == Code::kBadRequest || next_removal_) return;
+  const Duration delay = is_in_use ? in_use_backoff_.next() : seconds(30);
+  next_removal_ = node_.ports.clock.now() + delay;
+  writer_.schedule(delay);
 }
 
 void LocalStorage::release(const std::string& name) {
@@ -216,14 +218,18 @@ void LocalStorage::release(const std::string& name) {
 
 void LocalStorage::on_answer(const std::string& name, const Result<api::ObjectRef>& answer) {
   under_way_.erase(name);
-  has_failed_work_ = has_failed_work_ || !answer;
+  has_failed_write_ = has_failed_write_ || !answer;
   // It may have been deleted while it was annotated.
   const api::ObjectRef now = client_.state().get(api::kPersistentVolume, {}, name);
   if (answer && *answer && now && now->deleting() && !(*answer)->deleting()) look(now);
 }
 
 void LocalStorage::repeat_failed_work() {
-  if (std::exchange(has_failed_work_, false)) look_at_all();
+  const Mono now = node_.ports.clock.now();
+  const bool is_removal_due = next_removal_ && now >= *next_removal_;
+  if (is_removal_due) next_removal_.reset();
+  if (next_removal_) writer_.schedule(*next_removal_ - now);
+  if (std::exchange(has_failed_write_, false) || is_removal_due) look_at_all();
 }
 
 }  // namespace coracle::node

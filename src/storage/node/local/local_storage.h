@@ -7,6 +7,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -53,11 +54,13 @@ class LocalStorage final {
   api::Client& client_;
   std::set<std::string> under_way_;       // names of volumes
   std::map<std::string, bool> checking_;  // volumes in a job; true: it must be repeated
-  bool has_failed_work_ = false;
+  Backoff in_use_backoff_{seconds(1), minutes(5)};
+  std::optional<Mono> next_removal_;  // after one has failed
+  bool has_failed_write_ = false;
   port::JobHandle jobs_;
   api::Writer writer_{client_,
                       node_.ports.clock,
-                      {{seconds(1), minutes(1)}, "node: cannot update a PersistentVolume"},
+                      {{seconds(1), seconds(30)}, "node: cannot update a PersistentVolume"},
                       {this, &LocalStorage::repeat_failed_work}};
 };
 

@@ -27,6 +27,18 @@ TEST_F(StatusWritesTest, SixtyShortInitContainersCauseOnlyAFewWrites) {
   EXPECT_LE(cluster_.statuses_written - before, 6u);
 }
 
+TEST_F(StatusWritesTest, ManyConflictsDoNotDelayTheNextStatus) {
+  run_web();
+  cluster_.refusal = Code::kConflict;
+  sandboxes_.exit("web-0", 1);
+  run(seconds(16));
+  const size_t before = cluster_.statuses_written;
+  cluster_.refusal.reset();
+  run(milliseconds(300));
+  EXPECT_EQ(status()["containerStatuses"].at(0)["restartCount"].integer(), 1);
+  EXPECT_GT(cluster_.statuses_written, before);
+}
+
 TEST_F(StatusWritesTest, AContainerBeyondTheShimsLimitSaysWhyItWaits) {
   start();
   load_busybox();
