@@ -5,6 +5,7 @@
 
 #include <unistd.h>
 
+#include "cli/io/command_io.h"
 #include "cli/remote/user_kubeconfig.h"
 #include "config/option_values.h"
 
@@ -12,9 +13,11 @@ namespace coracle::cli {
 
 namespace {
 
+// Loaded images alone do not make a machine a device.
 bool has_entries(port::Disk& disk, const std::string& directory) {
   const Result<std::vector<std::string>> names = disk.list(directory);
-  return names ? !names->empty() : names.error().code != Code::kNotFound && ::geteuid() == 0;
+  if (!names) return names.error().code != Code::kNotFound && ::geteuid() == 0;
+  return std::ranges::any_of(*names, [](const std::string& name) { return name != "images"; });
 }
 
 // Whether this user could work on a daemon of this machine. The run directory comes first, because
@@ -51,7 +54,13 @@ bool uses_user_kubeconfig(port::Disk& disk,
       files, [&](const std::string& file) { return disk.stat(file).has_value(); });
   if (has_flag(words, "--kubeconfig")) return !names_device || has_file;
   if (names_device || files.empty()) return false;
-  return !prepares_device(*command) || (has_file && ::geteuid() != 0 && !config.disable_agent);
+  if (!prepares_device(*command) || (has_file && ::geteuid() != 0 && !config.disable_agent))
+    return true;
+  if (has_file && command->verb == "image")
+    print_error(
+        "note: the image goes into the store of this machine; give --node to send it to a node of "
+        "the cluster\n");
+  return false;
 }
 
 }  // namespace coracle::cli

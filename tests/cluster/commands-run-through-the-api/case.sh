@@ -35,6 +35,13 @@ laptop image load - --name example.com/sent:1 --node h17 < "$WORK/demo.tar"
 contains "images" "$(laptop image ls --node h17)" example.com/sent:1
 laptop image rm example.com/sent:1 --node h17
 
+# As root, an image is loaded into the laptop's own store. The laptop is still no device afterwards.
+# shellcheck disable=SC2016
+as_root=$(host 20 env KUBECONFIG=/run/home/.kube/config unshare -m sh -ec \
+  'mount -t tmpfs none /var/lib; /run/program image load "$1"; /run/program status' - "$WORK/demo.tar" 2>&1)
+contains "a load as root" "$as_root" "give --node"
+contains "the status after it" "$as_root" "server: h$follower"
+
 token=$(laptop token create --ttl 1h)
 laptop token revoke "$token"
 audit=$WORK/h$follower/data/audit.log
