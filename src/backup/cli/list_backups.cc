@@ -18,7 +18,7 @@ std::string note_about(backup::Catalog& catalog, const backup::Backup& backup) {
                ? "later ones lack its disk"
                : "later ones are much smaller";
   if (backup.owner != series.back().owner)
-    return backup.series == backup::kStateSeries ? "before a restore"
+    return backup.series == backup::kStateSeries ? "before a restore or reset"
                                                  : "of an earlier claim or cluster";
   return backup.key != catalog.current().key ? "former key" : "";
 }

@@ -14,6 +14,7 @@
 #include "cluster/member_file.h"
 #include "cluster/network_files.h"
 #include "cluster/recovery/cluster_reset.h"
+#include "cluster/recovery/data_format.h"
 #include "cluster/recovery/former_servers.h"
 #include "cluster/recovery/revocation_file.h"
 #include "cluster/recovery/revocation_merge.h"
@@ -161,6 +162,9 @@ Result<std::string> restore_by_way_of(const std::string& staging,
   save_node_name(disk, config);
   TRY(forget_found_cluster(disk, config.data_dir));
   const std::string directory = config.data_dir + "/store";
+  // Otherwise the first start would take the store for that of an earlier release.
+  if (TRY(read_data_format(disk, config.data_dir)) == DataFormat::kUnrecorded)
+    record_data_format(disk, config.data_dir);
   TRY(disk.remove_directory(directory));
   TRY(disk.rename(options.directory, directory));
   TRY(disk.sync_directory(config.data_dir));

@@ -49,8 +49,8 @@ Result<> check_not_fenced(const std::string& directory, port::Disk& disk) {
                     "server. To join it again, move ",
                     directory,
                     " away and start with --join and --token (`coracle token create --role server` "
-                    "on that server prints one). Its Pods keep running until then, or until "
-                    "`coracle stop`"}));
+                    "on that server prints one). Pods that still run on it go on until then, or "
+                    "until `coracle stop`"}));
 }
 
 uint64_t fenced_by(const std::string& directory, port::Disk& disk) {

@@ -97,6 +97,13 @@ TEST_F(RestoreTest, ASpareThatIsPluggedInStopsItselfAndNeverTheCluster) {
   EXPECT_EQ(cluster.await_health(spare), "");
 }
 
+TEST_F(RestoreTest, ARestoreOnABlankDeviceIsNoUpgrade) {
+  SimulatedDevice& spare = unplugged_spare();
+  const auto names = spare.host().disk().list(spare.config.data_dir + "/backups");
+  for (const std::string& name : names ? *names : std::vector<std::string>())
+    EXPECT_FALSE(contains(name, "_upgrade-")) << name;
+}
+
 TEST_F(RestoreTest, ServersThatBootOneAfterTheOtherAreNotFenced) {
   SimulatedDevice& spare = unplugged_spare();
   for (size_t each = 0; each < 3; ++each)
