@@ -8,8 +8,9 @@ begin_steps() {  # begin_steps DIRECTORY: for the logs
   rm -rf "$results"
   mkdir -p "$results"
 }
-run_suite() {  # run_suite NAME COMMAND...: keeps its output and exit status
-  "${@:2}" > "$results/$1.log" 2>&1 < /dev/null
+run_suite() {  # run_suite NAME COMMAND...: keeps its output, its duration and its exit status
+  local TIMEFORMAT='%0R s, and %0U + %0S s of CPU time'
+  { time "${@:2}" > "$results/$1.log" 2>&1 < /dev/null; } 2> "$results/$1.time"
   echo $? > "$results/$1.status"
 }
 show_suite() {  # show_suite NAME PID: follows the output until the suite, or the process that runs it, has ended

@@ -10,6 +10,8 @@ export GO111MODULE=off GOTOOLCHAIN=local GOFLAGS='' CGO_ENABLED=0 GOGC=800
 # Without optimization it builds in half the time. `build.sh optimized` is for measurements.
 flags='-N -l -dwarf=false' program=$work/client
 [ "${1:-}" != optimized ] || flags=-dwarf=false program+=-optimized
+# The benchmark is one more command of the program, and Go takes a package from a single directory.
+echo "{\"Replace\": {\"$here/bench.go\": \"$here/../bench/list_with_client_go.go\"}}" > "$work/overlay.json"
 cd "$here"
-flock "$work/lock" "$GOROOT/bin/go" build -gcflags="all=$flags" -ldflags='-s -w' -o "$program" . >&2
+flock "$work/lock" "$GOROOT/bin/go" build -overlay "$work/overlay.json" -gcflags="all=$flags" -ldflags='-s -w' -o "$program" . >&2
 echo "$program"

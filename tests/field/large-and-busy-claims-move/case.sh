@@ -46,7 +46,7 @@ rm large.tar
 
 echo "not-in-the-claim" > outside/file
 python3 - "$(directory_of busy 4)" "$PWD" << 'END' &
-import os, pathlib, shutil, sys
+import os, pathlib, random, shutil, sys, time
 os.chdir(sys.argv[1])
 while not os.path.exists(sys.argv[2] + "/stop"):
     pathlib.Path("new").write_text("state")
@@ -59,14 +59,23 @@ while not os.path.exists(sys.argv[2] + "/stop"):
         os.remove("d")
     os.mkfifo("d")
     os.remove("d")
+    if random.random() < 0.02:
+        time.sleep(0.02)
 END
 trap 'touch stop' EXIT
 eventually 20 test -e "$(directory_of busy 4)/state"
-for _ in $(seq 100); do
-  volume export busy busy.tar 2> export.log || fail "$(cat export.log)"
+# This writer is no Pod and cannot be paused, so an export succeeds only if it finds a quiet moment.
+exported=0
+for _ in $(seq 2000); do
+  if ! volume export busy busy.tar 2> export.log; then
+    contains "the refusal" "$(cat export.log)" "keeps changing"
+    continue
+  fi
   equal "a file that is replaced" "$(tar -xOf busy.tar ./state)" state
   ! grep -q not-in-the-claim busy.tar || fail "a symlink was followed"
+  [ $((++exported)) -lt 100 ] || break
 done
+equal "exports" $exported 100
 touch stop
 wait $!
 

@@ -41,6 +41,10 @@ mtu() { k6 exec web7 -- cat /sys/class/net/eth0/mtu; }
 equal "the Pod's MTU" "$(mtu)" 1300
 host 7 ip link set usb0 mtu 1400
 eventually_equal 5 1400 mtu
+# A LoadBalancer answers on the second uplink only if it is asked to.
+eventually 10 get 7 172.30.0.7
+! get 7 198.51.100.9 || fail "the LoadBalancer answers on the second uplink"
+k6 patch service web -p '{"spec": {"externalIPs": ["198.51.100.9"]}}'
 eventually 10 get 7 198.51.100.9
 
 # Whatever is damaged on the agent comes back.
@@ -101,9 +105,10 @@ k6 patch service web -p '{"spec":{"externalTrafficPolicy":"Cluster"}}'
 equal "the port goes with the policy" "$(k6 get service web -o 'jsonpath={.spec.healthCheckNodePort}')" ""
 
 # Source ranges restrict the load balancer, and another controller's status stays.
-k6 patch service web -p '{"spec":{"loadBalancerSourceRanges":["172.30.0.0/24"]}}'
-is_dropped() { ! get 7 198.51.100.9; }
+k6 patch service web -p '{"spec":{"externalIPs":null,"loadBalancerSourceRanges":["203.0.113.0/24"]}}'
+is_dropped() { ! timeout 1 busybox wget -qO- http://172.30.0.7/; }
 eventually 5 is_dropped
+k6 patch service web -p '{"spec":{"loadBalancerSourceRanges":["172.30.0.0/24"]}}'
 eventually 5 busybox wget -qO- http://172.30.0.7/
 k6 patch service web --subresource status -p '{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.50"}]}}}'
 is_left_alone() { k6 get events --field-selector reason=ManagedElsewhere | grep -q service/web; }

@@ -46,7 +46,7 @@ YAML
 
 # Claims in use are kept until the last pod is gone.
 kn delete pod writer
-pod reader "persistentVolumeClaim: {claimName: data, readOnly: true}" 'cat /d/file; touch /d/more; exit 0'
+pod reader "persistentVolumeClaim: {claimName: data, readOnly: true}" 'cat /d/file; touch /d/more 2>&1; exit 0'
 kn wait --for=jsonpath='{.status.phase}'=Succeeded pod/reader --timeout=120s
 equal 'what another pod reads' "$(kn logs reader)" "$(printf 'kept\ntouch: /d/more: Read-only file system')"
 kn delete pod reader
