@@ -127,7 +127,6 @@ struct Call {
 
 // Receives the object as stored; after a deletion, its last state.
 using AnswerCallback = Callback<Result<ObjectRef>>;
-inline void ignore_answer(const Result<ObjectRef>&) {}
 
 class Client {
  public:

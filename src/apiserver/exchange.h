@@ -20,7 +20,6 @@
 #include "store/store.h"
 
 namespace coracle::api {
-class Documents;
 class PodStreams;
 class Usages;
 }  // namespace coracle::api

@@ -37,7 +37,6 @@
 #include "apiserver/watch_response.h"
 #include "base/bytes.h"
 #include "base/error_reason.h"
-#include "base/limits.h"
 #include "base/list.h"
 #include "base/log.h"
 #include "cel/time_zones.h"

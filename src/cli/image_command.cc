@@ -126,8 +126,9 @@ Result<> ImageCommand::open_store(Access access) {
 
 Result<std::string> ImageCommand::ask(const std::vector<std::string>& words) {
   ProgressBar progress;
-  if (store_ != nullptr) return store_->ask(words, progress);
-  return control::ask_daemon(machine_, control::control_path(config_.run_dir), words, &progress);
+  if (store_ != nullptr) return store_->ask(words, {&progress, &ProgressBar::on_notice});
+  return control::ask_daemon(machine_, control::control_path(config_.run_dir), words,
+                             {&progress, &ProgressBar::on_notice});
 }
 
 Result<std::string> ImageCommand::load(const std::string& path) {

@@ -21,8 +21,8 @@ Attempt ask_writer(port_linux::Machine& machine,
                    const Config& config,
                    std::vector<std::string>& words) {
   ProgressBar progress;
-  const std::string answer =
-      TRY(control::ask_daemon(machine, control::control_path(config.run_dir), words, &progress));
+  const std::string answer = TRY(control::ask_daemon(machine, control::control_path(config.run_dir),
+                                                     words, {&progress, &ProgressBar::on_notice}));
   progress.erase();
   json::Tree tree;
   const json::Node outcome = TRY(tree.parse(answer));

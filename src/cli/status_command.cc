@@ -195,7 +195,7 @@ Result<int> run_status(const Arguments& arguments) {
   const Result<std::string> standing = control::ask_daemon(machine, control, {"standing"});
   if (!standing && standing.error().code == Code::kNotFound)
     return show_without_daemon(machine, config);
-  const bool is_agent = !standing && standing.error().code == Code::kMethodNotAllowed;
+  const bool is_agent = !standing && runs_agent(machine, config);
   if (const Result<> writable = check_store_is_writable(machine.disk(), config); !writable) {
     if (is_agent) static_cast<void>(show_agent(machine, config));
     if (standing) static_cast<void>(show_objects(machine, config));  // the only server still reads

@@ -134,6 +134,12 @@ Result<> add_node_summaries(ApiSession& session, json::Node array) {
   return append_summaries(session, "/api/v1/nodes", summarize_node, array);
 }
 
+bool runs_agent(port_linux::Machine& machine, const Config& config) {
+  return control::ask_daemon(machine, control::control_path(config.run_dir),
+                             {std::string(control::kAgentStatusCommand)})
+      .has_value();
+}
+
 Result<> add_local_agent(port_linux::Machine& machine, const Config& config, json::Node report) {
   const std::string text = TRY(control::ask_daemon(machine, control::control_path(config.run_dir),
                                                    {std::string(control::kAgentStatusCommand)}));
@@ -168,7 +174,7 @@ Result<int> print_status_json(port_linux::Machine& machine, const Config& config
     daemon.set("problem", std::string_view(warning));
   add_clock(machine, config, report);
   const Result<> local = add_local_server(machine, config, report);
-  const bool is_agent = !local && local.error().code == Code::kMethodNotAllowed;
+  const bool is_agent = !local && runs_agent(machine, config);
   if (const Result<> writable = check_store_is_writable(machine.disk(), config);
       !writable && (local || is_agent)) {
     if (is_agent) static_cast<void>(add_local_agent(machine, config, report));

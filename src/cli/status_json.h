@@ -14,8 +14,8 @@ namespace coracle::cli {
 // runs on this machine. Without quorum the last two are null, and the result is an error.
 Result<int> print_status_json(port_linux::Machine& machine, const Config& config);
 
-// The report of the agent on this device, in the form that `-o json` prints. kMethodNotAllowed or
-// kNotFound: no agent of this release runs here.
+bool runs_agent(port_linux::Machine& machine, const Config& config);
+// The report of the agent on this device, in the form that `-o json` prints.
 Result<> add_local_agent(port_linux::Machine& machine, const Config& config, json::Node report);
 // The problem that such a report names, as the command's error.
 Result<> check_local_agent(json::Node report);

@@ -42,14 +42,14 @@ constexpr Duration kSandboxPatience = seconds(20);
 constexpr Duration kPoll = milliseconds(20);
 
 // Ends the wait for a daemon that has sent no notice for too long.
-class SilenceTimeout final : public control::NoticeListener, port::Alarm {
+class SilenceTimeout final : port::Alarm {
  public:
   explicit SilenceTimeout(port_linux::Machine& machine)
       : machine_(machine),
         timer_(machine.clock().timer(*this)) {
     on_notice({});
   }
-  void on_notice(const control::Notice&) override {
+  void on_notice(const control::Notice&) {
     timer_->arm(machine_.clock().now() + kDaemonSilenceMax);
   }
 
@@ -66,7 +66,8 @@ std::optional<uint64_t> stop_pods_through_daemon(const Config& config) {
   port_linux::Machine machine;
   SilenceTimeout timeout(machine);
   const auto answer = control::ask_daemon(machine, control::control_path(config.run_dir),
-                                          {"stop", config.shutdown_grace_period}, &timeout);
+                                          {"stop", config.shutdown_grace_period},
+                                          {&timeout, &SilenceTimeout::on_notice});
   if (!answer) return std::nullopt;
   // It exits by itself. A signal now would cut short the transfer of leadership.
   port_linux::wait_for_pid_file_release(config.pid_file, kDaemonSilenceMax);

@@ -156,8 +156,12 @@ bool has_only_ip6(const Config& config, port::Disk& disk, port::Links& links) {
   return has[1] && !has[0];
 }
 
-AddressWatch::AddressWatch(const Context& context, std::string node_name, NodeAddress current)
+AddressWatch::AddressWatch(const Context& context,
+                           std::string node_name,
+                           NodeAddress current,
+                           Callback<> on_change)
     : context_(context),
+      on_change_(std::move(on_change)),
       node_name_(std::move(node_name)),
       current_(std::move(current)),
       remembered_(remembered_line(context.config, context.disk)),
@@ -206,7 +210,7 @@ void AddressWatch::check() {
     LOG(kInfo, "daemon: the node IP address changed; restarting",
         kv("from", current_.address.text()), kv("to", best.address.text()));
     timer_->disarm();
-    return context_.listener.on_address_changed();
+    return on_change_();
   }
   waits = waits || is_lost;
   if (!waits) deadline_.reset();

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "api/client.h"
+#include "base/callback.h"
 #include "config/config.h"
 #include "port/clock.h"
 #include "port/disk.h"
@@ -48,13 +49,6 @@ bool has_only_ip6(const Config& config, port::Disk& disk, port::Links& links);
 
 class AddressWatch final : port::Alarm {
  public:
-  class Listener {
-   public:
-    virtual void on_address_changed() = 0;  // the daemon must start again
-
-   protected:
-    ~Listener() = default;
-  };
   struct Context {
     const Config& config;
     port::Clock& clock;
@@ -62,10 +56,13 @@ class AddressWatch final : port::Alarm {
     port::JobQueue& job_queue;
     port::Links& links;
     const api::State& state;
-    Listener& listener;
   };
 
-  AddressWatch(const Context& context, std::string node_name, NodeAddress current);
+  // After `on_change`, the daemon must start again.
+  AddressWatch(const Context& context,
+               std::string node_name,
+               NodeAddress current,
+               Callback<> on_change);
 
   void check();                             // the host's addresses or routes have changed
   void observe(const api::Change& change);  // of any object
@@ -83,6 +80,7 @@ class AddressWatch final : port::Alarm {
   void remember(const std::string& line);
 
   Context context_;
+  Callback<> on_change_;
   const std::string node_name_;
   const NodeAddress current_;
   std::vector<Peer> peers_;       // read from the state again while it is empty

@@ -54,9 +54,9 @@ std::string notice_line(const Notice& notice) {
 // The asking side: passes notices on, and collects the line of the answer.
 class Question final : public port::StreamEvents, public port::Alarm {
  public:
-  Question(port_linux::Machine& machine, NoticeListener* notices)
+  Question(port_linux::Machine& machine, NoticeCallback on_notice)
       : machine_(machine),
-        notices_(notices),
+        on_notice_(std::move(on_notice)),
         timer_(machine.clock().timer(*this)) {
     timer_->arm(machine_.clock().now() + kPatience);
   }
@@ -68,10 +68,9 @@ class Question final : public port::StreamEvents, public port::Alarm {
       json::Tree tree;
       const Result<json::Node> read = tree.parse(std::string_view(line).substr(0, end));
       if (!read || (*read)["ok"]) return machine_.stop();
-      if (notices_ != nullptr)
-        notices_->on_notice({std::string((*read)["warning"].string()),
-                             static_cast<uint64_t>((*read)["done"].integer()),
-                             static_cast<uint64_t>((*read)["total"].integer())});
+      on_notice_({std::string((*read)["warning"].string()),
+                  static_cast<uint64_t>((*read)["done"].integer()),
+                  static_cast<uint64_t>((*read)["total"].integer())});
     }
     if (line.size() > limits::kJsonBytesMax) machine_.stop();
   }
@@ -87,7 +86,7 @@ class Question final : public port::StreamEvents, public port::Alarm {
 
  private:
   port_linux::Machine& machine_;
-  NoticeListener* notices_;
+  NoticeCallback on_notice_;
   std::unique_ptr<port::Timer> timer_;
 };
 
@@ -183,8 +182,8 @@ void ControlServer::on_accept(std::unique_ptr<port::Stream> stream) {
 Result<std::string> ask_daemon(port_linux::Machine& machine,
                                const std::string& path,
                                const std::vector<std::string>& words,
-                               NoticeListener* notices) {
-  Question question(machine, notices);
+                               NoticeCallback on_notice) {
+  Question question(machine, std::move(on_notice));
   const auto stream = machine.network().connect_local(path, question);
   stream->send(command_line(words));
   machine.run();
@@ -201,7 +200,7 @@ Result<std::string> ask_daemon(port_linux::Machine& machine,
   std::string text(answer["text"].string());
   if (answer["ok"].boolean()) return text;
   const std::string_view reason = answer["reason"].string();
-  Error error = fail(reason == kNotAServer ? Code::kMethodNotAllowed : Code::kUnavailable, text);
+  Error error = fail(Code::kUnavailable, text);
   return reason.empty() ? error : with_reason(std::move(error), reason);
 }
 

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/callback.h"
 #include "base/result.h"
 #include "port/linux/machine.h"
 #include "port/net.h"
@@ -22,8 +23,6 @@ std::string control_path(const std::string& run_dir);
 
 // As the first word, asks for the text of a listing to be a JSON document.
 inline constexpr std::string_view kJsonPrefix = "json";
-// The reason with which an agent rejects a request that it does not know.
-inline constexpr std::string_view kNotAServer = "NotAServer";
 
 // Whether `words` ask for the JSON form of `listing`, such as "member list".
 bool asks_for_json(const std::vector<std::string>& words, std::string_view listing);
@@ -44,13 +43,7 @@ struct Notice {
   uint64_t total = 0;
 };
 
-class NoticeListener {
- public:
-  virtual void on_notice(const Notice& notice) = 0;
-
- protected:
-  ~NoticeListener() = default;
-};
+using NoticeCallback = Callback<const Notice&>;
 
 class ControlReplies {
  public:
@@ -80,11 +73,11 @@ class ControlServer final : public ControlReplies, port::Acceptor {
   uint64_t next_token_ = 1;
 };
 
-// Asks the daemon and waits. kNotFound: no daemon is listening. kMethodNotAllowed: an agent does
-// not know the request. An error keeps the first reason of the daemon's.
+// Asks the daemon and waits. kNotFound: no daemon is listening. An error keeps the first reason
+// of the daemon's.
 Result<std::string> ask_daemon(port_linux::Machine& machine,
                                const std::string& path,
                                const std::vector<std::string>& words,
-                               NoticeListener* notices = nullptr);
+                               NoticeCallback on_notice = {});
 
 }  // namespace coracle::control

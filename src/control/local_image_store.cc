@@ -22,8 +22,8 @@ Result<> LocalImageStore::open(Access access) {
 }
 
 Result<std::string> LocalImageStore::ask(const std::vector<std::string>& words,
-                                         NoticeListener& notices) {
-  notices_ = &notices;
+                                         NoticeCallback on_notice) {
+  on_notice_ = std::move(on_notice);
   answer_.reset();
   ASSERT(control_.take(0, words));
   is_waiting_ = !answer_;
@@ -38,7 +38,7 @@ void LocalImageStore::answer(uint64_t, const Result<std::string>& text) {
 }
 
 bool LocalImageStore::notify(uint64_t, const Notice& notice) {
-  notices_->on_notice(notice);
+  on_notice_(notice);
   return true;
 }
 

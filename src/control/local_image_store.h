@@ -19,7 +19,7 @@ class LocalImageStore final : ControlReplies, node::ImageHost {
   // Opening it for changes fails while another command has done so.
   enum class Access : uint8_t { kRead, kChange };
   Result<> open(Access access);
-  Result<std::string> ask(const std::vector<std::string>& words, NoticeListener& notices);
+  Result<std::string> ask(const std::vector<std::string>& words, NoticeCallback on_notice);
 
  private:
   void answer(uint64_t token, const Result<std::string>& text) override;
@@ -33,7 +33,7 @@ class LocalImageStore final : ControlReplies, node::ImageHost {
   std::unique_ptr<port_linux::PidFile> lock_;
   node::NodeImages images_;
   ImageControl control_{*this};
-  NoticeListener* notices_ = nullptr;
+  NoticeCallback on_notice_;
   bool is_waiting_ = false;  // the machine runs until the answer comes
   std::optional<Result<std::string>> answer_;
 };

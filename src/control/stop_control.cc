@@ -4,7 +4,6 @@
 #include <csignal>
 
 #include "base/bytes.h"
-#include "cluster/tokens/bootstrap_token.h"
 #include "node/agent.h"
 
 namespace coracle::control {

@@ -11,7 +11,7 @@
 
 namespace coracle::daemon {
 
-class AddressMonitor final : AddressWatch::Listener {
+class AddressMonitor final {
  public:
   AddressMonitor(cluster::Host host,
                  const Config& config,
@@ -19,11 +19,11 @@ class AddressMonitor final : AddressWatch::Listener {
                  api::Client& client,
                  LifecycleInputs& inputs)
       : client_(client),
-        inputs_(inputs),
         watch_({config, host.clock(), host.disk(), host.queue(port::QueueName::kNodeState),
-                host.links(), client.state(), *this},
+                host.links(), client.state()},
                layout.node_name,
-               layout.chosen_address),
+               layout.chosen_address,
+               [&inputs] { inputs.post(Input::kAddressChanged); }),
         check_(host.clock(), host.links(), config, layout) {
     subscription_ += client_.subscribe({this, &AddressMonitor::on_change});
   }
@@ -34,10 +34,8 @@ class AddressMonitor final : AddressWatch::Listener {
 
  private:
   void on_change(const api::Change& change) { watch_.observe(change); }
-  void on_address_changed() override { inputs_.post(Input::kAddressChanged); }
 
   api::Client& client_;
-  LifecycleInputs& inputs_;
   AddressWatch watch_;
   AddressCheck check_;
   Handle subscription_;

@@ -163,11 +163,12 @@ void NodeSide::start_static_pods(const Layout& layout, api::Client& client) {
   client_ = &client;
   static_pods_ = std::make_unique<node::StaticPods>(
       node::StaticPods::Context{client, machine_.clock(), machine_.disk(), machine_.random(),
-                                machine_.queues(), machine_.files(), *this},
+                                machine_.queues(), machine_.files()},
       node::StaticPods::Options{
           {config_.pod_manifest_path, node_name_, apiserver::referenced_resource},
           config_.data_dir,
-          join({layout.node_cidr.primary().text(), " ", layout.cluster_dns.text()})});
+          join({layout.node_cidr.primary().text(), " ", layout.cluster_dns.text()})},
+      node::StaticPods::ProblemCallback(this, &NodeSide::on_static_pod_problem));
 }
 
 void NodeSide::on_static_pod_problem(std::string_view reason, const std::string& message) {

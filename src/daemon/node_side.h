@@ -24,7 +24,7 @@ namespace coracle::daemon {
 
 struct CriComponents;
 
-class NodeSide final : public LocalNode, node::StaticPods::Listener {
+class NodeSide final : public LocalNode {
  public:
   NodeSide(port_linux::Machine& machine, const Config& config, std::string runtime_version);
   ~NodeSide() override;
@@ -43,7 +43,7 @@ class NodeSide final : public LocalNode, node::StaticPods::Listener {
   Result<node::AgentOptions> options(const Layout& layout, NodeRole role) const;
   void start_static_pods(const Layout& layout, api::Client& client);
   void start_updater();
-  void on_static_pod_problem(std::string_view reason, const std::string& message) override;
+  void on_static_pod_problem(std::string_view reason, const std::string& message);
 
   port_linux::Machine& machine_;
   const Config& config_;

@@ -5,7 +5,6 @@
 // only when a pod has a limit on it or the node is short of it.
 #pragma once
 
-#include <memory>
 #include <string>
 #include <vector>
 

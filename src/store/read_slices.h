@@ -4,26 +4,21 @@
 // into slices of one Raft tick, and between them the member sends its heartbeats.
 #pragma once
 
+#include "base/callback.h"
 #include "base/time.h"
 #include "port/clock.h"
 
 namespace coracle::store {
 
-class SliceListener {
- public:
-  // Called from inside a read: it must neither change the state nor read it.
-  virtual void on_slice_end() = 0;
-
- protected:
-  ~SliceListener() = default;
-};
+// Called from inside a read: it must neither change the state nor read it.
+using SliceCallback = Callback<>;
 
 class ReadSlices {
  public:
   explicit ReadSlices(const port::Clock& clock) : clock_(clock) {}
 
-  void listen(SliceListener& listener, Duration length) {
-    listener_ = &listener;
+  void listen(SliceCallback on_end, Duration length) {
+    on_end_ = std::move(on_end);
     length_ = length;
   }
 
@@ -31,19 +26,19 @@ class ReadSlices {
   // meanwhile, a slice ends early.
   void count_read() {
     ++reads_;
-    if (listener_ == nullptr) return;
+    if (!on_end_.is_pending()) return;
     const Wall wall = clock_.wall();
     const bool is_new_turn = clock_.now() != turn_;
     if (!is_new_turn && wall >= start_ && wall - start_ < length_) return;
     turn_ = clock_.now();
     start_ = wall;
-    if (!is_new_turn) listener_->on_slice_end();
+    if (!is_new_turn) on_end_();
   }
   uint64_t reads() const { return reads_; }
 
  private:
   const port::Clock& clock_;
-  SliceListener* listener_ = nullptr;
+  SliceCallback on_end_;
   Duration length_;
   Mono turn_{-1};
   Wall start_;

@@ -5,7 +5,6 @@
 // be audited becomes annotations of the request.
 #pragma once
 
-#include <memory>
 #include <vector>
 
 #include "api/client.h"

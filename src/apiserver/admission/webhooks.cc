@@ -45,7 +45,7 @@ struct Webhooks::Configuration {
   const json::Node webhooks;
 };
 
-class Webhooks::Round final : public Pending, Listener {
+class Webhooks::Round final : public Pending {
  public:
   Round(Parts& parts, Exchange& exchange, const Terms& terms)
       : parts_(parts),
@@ -61,7 +61,7 @@ class Webhooks::Round final : public Pending, Listener {
   Result<bool> advance();
 
  private:
-  void on_heard(Result<Heard> heard) override;
+  void on_heard(Result<Heard> heard);
   void on_converted(Texts& texts, const Error* why);
   bool next();
   bool is_due() const;
@@ -200,7 +200,7 @@ Result<bool> Webhooks::Round::send() {
       std::clamp<int64_t>(hook_["timeoutSeconds"].integer(), 1, 30),
       std::move(review),
       {}};
-  auto question = ask_hook(parts_, call, *this);
+  auto question = ask_hook(parts_, call, {this, &Round::on_heard});
   url_ = std::move(call.url);
   if (!question) {
     TRY(judge(question.error()));

@@ -65,7 +65,7 @@ struct Finding {
 
 }  // namespace
 
-class Aggregation::Remote final : Listener {
+class Aggregation::Remote final {
  public:
   Remote(Aggregation& owner, api::ObjectRef service);
   ~Remote();
@@ -83,7 +83,7 @@ class Aggregation::Remote final : Listener {
  private:
   class Note;
   Result<> send(const Callee& to, std::string path);
-  void on_heard(Result<Heard> heard) override;
+  void on_heard(Result<Heard> heard);
   void take_openapi(const Result<Heard>& heard);
   void settle(const Finding& finding);
   void note(const Finding& finding);
@@ -158,8 +158,9 @@ Result<> Aggregation::Remote::send(const Callee& to, std::string path) {
   request.path = std::move(path);
   request.headers = identity_of({"system:kube-aggregator", "", {"system:masters"}, {}});
   request.headers.push_back({"accept", "application/json"});
-  question_ = TRY(owner_.parts_->outbound.ask(budget::user_owner("system:kube-aggregator"), to,
-                                              std::move(request), kPatience, *this));
+  question_ =
+      TRY(owner_.parts_->outbound.ask(budget::user_owner("system:kube-aggregator"), to,
+                                      std::move(request), kPatience, {this, &Remote::on_heard}));
   return {};
 }
 

@@ -92,7 +92,7 @@ Result<> Conversion::send() {
   call.review =
       join({R"({"kind":"ConversionReview","apiVersion":")", review_, R"(","request":{"uid":")",
             uid_, R"(","desiredAPIVersion":")", wanted_, R"(","objects":[)", call.review, "]}}"});
-  auto question = ask_hook(parts_, call, *this);
+  auto question = ask_hook(parts_, call, {this, &Conversion::on_heard});
   url_ = std::move(call.url);
   if (!question) return unheard(question.error());
   question_ = std::move(*question);

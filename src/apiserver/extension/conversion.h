@@ -20,7 +20,7 @@ namespace coracle::apiserver {
 using Texts = std::vector<std::string>;  // objects in normal form
 
 // One question, about one or many objects.
-class Conversion final : Listener, port::TurnEnd {
+class Conversion final : port::TurnEnd {
  public:
   // Once, at the end of a turn; or why there are none. The Conversion may be destroyed from
   // inside, and with it what is passed.
@@ -39,7 +39,7 @@ class Conversion final : Listener, port::TurnEnd {
 
  private:
   Result<> send();
-  void on_heard(Result<Heard> heard) override;
+  void on_heard(Result<Heard> heard);
   void on_turn_end() override;
   Result<json::Node> read(json::Tree& tree, const Heard& heard) const;
   Result<> take(const Heard& heard);

@@ -3,7 +3,6 @@
 // definitions say, and judges their names.
 #pragma once
 
-#include <memory>
 #include <string>
 #include <vector>
 

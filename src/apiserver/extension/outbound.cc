@@ -34,9 +34,9 @@ Result<std::unique_ptr<Outbound::Question>> Outbound::ask(const budget::Owner& o
                                                           Callee callee,
                                                           http::Request request,
                                                           Duration patience,
-                                                          Listener& listener) {
-  auto question =
-      std::make_unique<Question>(*this, std::move(callee), std::move(request), patience, listener);
+                                                          HeardCallback done) {
+  auto question = std::make_unique<Question>(*this, std::move(callee), std::move(request), patience,
+                                             std::move(done));
   question->place_.open(budget_.outbound_calls, owner);
   if (question->place_.request(1, *question, std::nullopt)) {
     TRY(question->begin());
@@ -50,9 +50,9 @@ Result<std::unique_ptr<Outbound::Question>> Outbound::ask(const budget::Owner& o
 Result<std::unique_ptr<Outbound::Question>> Outbound::ask_again(Callee callee,
                                                                 http::Request request,
                                                                 Duration patience,
-                                                                Listener& listener) {
-  auto question =
-      std::make_unique<Question>(*this, std::move(callee), std::move(request), patience, listener);
+                                                                HeardCallback done) {
+  auto question = std::make_unique<Question>(*this, std::move(callee), std::move(request), patience,
+                                             std::move(done));
   TRY(question->begin());
   return question;
 }
@@ -89,12 +89,12 @@ void Outbound::give_back(Line line) {
 }
 
 Outbound::Question::Question(
-    Outbound& outbound, Callee callee, http::Request request, Duration patience, Listener& listener)
+    Outbound& outbound, Callee callee, http::Request request, Duration patience, HeardCallback done)
     : outbound_(outbound),
       callee_(std::move(callee)),
       request_(std::move(request)),
       patience_(patience),
-      listener_(listener),
+      done_(std::move(done)),
       timer_(outbound.clock_.timer(*this)) {
   if (request_.path.empty()) request_.path = callee_.path.empty() ? "/" : callee_.path;
   request_.headers.push_back({"host", callee_.host});
@@ -168,8 +168,8 @@ void Outbound::Question::end(std::string_view failure) {
 }
 
 void Outbound::Question::on_turn_end() {
-  if (!failure_.empty()) return listener_.on_heard(fail(Code::kUnavailable, failure_));
-  listener_.on_heard(std::move(heard_));
+  if (!failure_.empty()) return done_(fail(Code::kUnavailable, failure_));
+  done_(std::move(heard_));
 }
 
 }  // namespace coracle::apiserver

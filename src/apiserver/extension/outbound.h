@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "apiserver/extension/callee.h"
+#include "base/callback.h"
 #include "budget/budget.h"
 #include "http/client.h"
 #include "http/tls/system_cas.h"
@@ -25,14 +26,8 @@ struct Heard {
   std::string body;
 };
 
-class Listener {
- public:
-  // Once, at the end of a turn; the Question may be destroyed from inside.
-  virtual void on_heard(Result<Heard> heard) = 0;
-
- protected:
-  ~Listener() = default;
-};
+// Once, at the end of a turn; the Question may be destroyed from inside.
+using HeardCallback = Callback<Result<Heard>>;
 
 class Outbound final : port::TurnEnd {
  public:
@@ -61,12 +56,12 @@ class Outbound final : port::TurnEnd {
                                         Callee callee,
                                         http::Request request,
                                         Duration patience,
-                                        Listener& listener);
+                                        HeardCallback done);
   // Without waiting for a turn: only a Question that has had its turn is asked again, and once.
   Result<std::unique_ptr<Question>> ask_again(Callee callee,
                                               http::Request request,
                                               Duration patience,
-                                              Listener& listener);
+                                              HeardCallback done);
   void retire(std::unique_ptr<http::Client> client);  // also from inside its own events
   // Whether a call to this address got no answer within the last minute.
   bool failed_lately(std::string_view address) const;
@@ -100,7 +95,7 @@ class Outbound::Question final : budget::Waiter, http::ClientEvents, port::Alarm
            Callee callee,
            http::Request request,
            Duration patience,
-           Listener& listener);
+           HeardCallback done);
   ~Question();
   Question(const Question&) = delete;
   Question& operator=(const Question&) = delete;
@@ -125,7 +120,7 @@ class Outbound::Question final : budget::Waiter, http::ClientEvents, port::Alarm
   const Callee callee_;
   http::Request request_;
   const Duration patience_;
-  Listener& listener_;
+  HeardCallback done_;
   budget::Reservation place_;
   std::string waits_as_;  // the key in Outbound::waiting_, while it waits
   Line line_;

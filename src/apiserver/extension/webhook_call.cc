@@ -30,8 +30,8 @@ Result<> WebhookCall::start(HookCall& call) {
     timer_ = parts_.clock.timer(*this);
     timer_->arm(parts_.clock.now() + Duration{timeout.ns / 4});
   }
-  first_.question =
-      TRY(parts_.outbound.ask(call.owner, callee, std::move(request), timeout, first_));
+  first_.question = TRY(parts_.outbound.ask(call.owner, callee, std::move(request), timeout,
+                                            {&first_, &Attempt::on_heard}));
   return {};
 }
 
@@ -50,7 +50,7 @@ void WebhookCall::start_second() {
   const std::string tried = callee.endpoint.host;
   if (!find_backend(parts_, {reserve->ns, reserve->name, reserve->port, tried}, callee)) return;
   auto question = parts_.outbound.ask_again(std::move(callee), std::move(reserve->request),
-                                            deadline_ - now, second_);
+                                            deadline_ - now, {&second_, &Attempt::on_heard});
   if (question) second_.question = std::move(*question);
 }
 
@@ -61,11 +61,11 @@ void WebhookCall::finish(Attempt& attempt, Result<Heard> heard) {
   reserve_.reset();
   first_.question.reset();
   second_.question.reset();
-  listener_.on_heard(std::move(heard));
+  done_(std::move(heard));
 }
 
-Result<std::unique_ptr<WebhookCall>> ask_hook(Parts& parts, HookCall& call, Listener& listener) {
-  auto started = std::make_unique<WebhookCall>(parts, listener);
+Result<std::unique_ptr<WebhookCall>> ask_hook(Parts& parts, HookCall& call, HeardCallback done) {
+  auto started = std::make_unique<WebhookCall>(parts, std::move(done));
   TRY(started->start(call));
   return started;
 }

@@ -24,13 +24,13 @@ struct HookCall {
 // Destroying it gives up.
 class WebhookCall final : port::Alarm {
  public:
-  WebhookCall(Parts& parts, Listener& listener) : parts_(parts), listener_(listener) {}
+  WebhookCall(Parts& parts, HeardCallback done) : parts_(parts), done_(std::move(done)) {}
   Result<> start(HookCall& call);
 
  private:
-  struct Attempt final : Listener {
+  struct Attempt final {
     explicit Attempt(WebhookCall& owner_in) : owner(owner_in) {}
-    void on_heard(Result<Heard> heard) override { owner.finish(*this, std::move(heard)); }
+    void on_heard(Result<Heard> heard) { owner.finish(*this, std::move(heard)); }
     WebhookCall& owner;
     std::unique_ptr<Outbound::Question> question;
   };
@@ -47,7 +47,7 @@ class WebhookCall final : port::Alarm {
   void finish(Attempt& attempt, Result<Heard> heard);
 
   Parts& parts_;
-  Listener& listener_;
+  HeardCallback done_;
   Attempt first_{*this};
   Attempt second_{*this};
   std::optional<Reserve> reserve_;
@@ -55,6 +55,6 @@ class WebhookCall final : port::Alarm {
   Mono deadline_;
 };
 
-Result<std::unique_ptr<WebhookCall>> ask_hook(Parts& parts, HookCall& call, Listener& listener);
+Result<std::unique_ptr<WebhookCall>> ask_hook(Parts& parts, HookCall& call, HeardCallback done);
 
 }  // namespace coracle::apiserver

@@ -2,7 +2,6 @@
 #include "apiserver/resources/duplicate_repair.h"
 
 #include <algorithm>
-#include <map>
 #include <tuple>
 
 #include "api/pod_cidrs.h"

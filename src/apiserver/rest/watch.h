@@ -11,7 +11,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "api/client.h"
 #include "apiserver/exchange.h"

@@ -6,7 +6,6 @@
 
 #include "api/credential_records.h"
 #include "base/bytes.h"
-#include "cluster/tokens/bootstrap_token.h"
 #include "config/environment.h"
 #include "config/image_settings.h"
 #include "http/syntax.h"

@@ -4,7 +4,6 @@
 #include "backup/controller/node_link.h"
 #include "base/backoff.h"
 #include "base/error_reason.h"
-#include "storage/handler/sync_wire.h"
 
 namespace coracle::backup {
 namespace {

@@ -141,8 +141,8 @@ bool PodPause::start_hook(node::PodActor& actor) {
   command.way = node::Way::kCommand;
   command.command = hook->command;
   const auto index = static_cast<size_t>(container - actor.record().containers.data());
-  attempt_ =
-      node::begin_attempt(actor.sandbox().attempt_place(index), command, hook->timeout, *this);
+  attempt_ = node::begin_attempt(actor.sandbox().attempt_place(index), command, hook->timeout,
+                                 {this, &PodPause::on_attempt});
   return true;
 }
 

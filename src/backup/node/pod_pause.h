@@ -25,7 +25,7 @@ std::vector<ClaimUser> find_users(const api::State& state,
                                   const node::PodTable& pods,
                                   std::span<const std::string> volumes);
 
-class PodPause final : node::Attempt::Done, port::Alarm {
+class PodPause final : port::Alarm {
  public:
   // `on_hooks_done` is never called from inside a call.
   PodPause(const node::NodeContext& node,
@@ -50,7 +50,7 @@ class PodPause final : node::Attempt::Done, port::Alarm {
 
  private:
   void on_alarm(port::Timer& timer) override;
-  void on_attempt(bool ok, std::string_view why) override;
+  void on_attempt(bool ok, std::string_view why);
   bool start_hook(node::PodActor& actor);
   void note_failure(std::string_view cause);
 

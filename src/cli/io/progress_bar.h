@@ -9,14 +9,14 @@
 
 namespace coracle::cli {
 
-class ProgressBar final : public control::NoticeListener {
+class ProgressBar final {
  public:
   ProgressBar();
   ~ProgressBar() { erase(); }
   ProgressBar(const ProgressBar&) = delete;
   ProgressBar& operator=(const ProgressBar&) = delete;
 
-  void on_notice(const control::Notice& notice) override;
+  void on_notice(const control::Notice& notice);
   void show_bytes(uint64_t done, uint64_t total);  // redraws once a MiB; `total` is 0 if unknown
   void erase();
 

@@ -78,9 +78,9 @@ void ClusterTime::start_as_agent() {
   update();
 }
 
-void ClusterTime::start_as_server(store::Store& store, ClockReportSender& sender) {
+void ClusterTime::start_as_server(store::Store& store, Callback<std::string_view> send_report) {
   store_ = &store;
-  sender_ = &sender;
+  send_report_ = std::move(send_report);
   update();
 }
 
@@ -180,7 +180,7 @@ void ClusterTime::update() {
     note_step(decision_.lead - before.lead, before.from_clock);
   if (!decision_.from_clock) estimate_lead_ = decision_.lead;
   if (decision_.has_majority) remember(time);
-  if (sender_ != nullptr) report();
+  if (send_report_.is_pending()) report();
   if (is_save_due(time)) save();
 
   const bool is_wrong = time_between(wall, time) > kClockTolerance;
@@ -223,7 +223,7 @@ void ClusterTime::report() {
       return;
   }
   sent_ = Received{now, clock_.now()};
-  sender_->send_clock_report(now.encode());
+  send_report_(now.encode());
 }
 
 // After a step or an expiry, and once in a run. Beyond that only where the store writes anyway.

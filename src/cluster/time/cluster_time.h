@@ -20,14 +20,6 @@
 
 namespace coracle::cluster {
 
-class ClockReportSender {
- public:
-  virtual void send_clock_report(std::string_view report) = 0;  // to every connected server
-
- protected:
-  ~ClockReportSender() = default;
-};
-
 class ClusterTime final : port::TimeSource, port::Alarm {
  public:
   // Reads the saved time. Nothing is saved until one of the next two functions is called.
@@ -40,7 +32,8 @@ class ClusterTime final : port::TimeSource, port::Alarm {
   ClusterTime& operator=(const ClusterTime&) = delete;
 
   void start_as_agent();  // by its own clock alone
-  void start_as_server(store::Store& store, ClockReportSender& sender);
+  // `send_report` sends its argument to every connected server.
+  void start_as_server(store::Store& store, Callback<std::string_view> send_report);
   // The one subscriber learns by how much the cluster time has jumped; a negative step goes back.
   // That includes a step between the construction and this call.
   Handle subscribe_to_steps(Callback<Duration> on_step);
@@ -94,7 +87,7 @@ class ClusterTime final : port::TimeSource, port::Alarm {
   const Wall build_date_;
   std::unique_ptr<port::Timer> timer_;
   store::Store* store_ = nullptr;
-  ClockReportSender* sender_ = nullptr;
+  Callback<std::string_view> send_report_;
   Callback<Duration> on_step_;
 
   std::map<raft::NodeId, Received> received_;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/agent/agent_commands.h"
 
-#include "base/error_reason.h"
 #include "cluster/instance_book.h"
 #include "control/agent_status.h"
 #include "control/health.h"
@@ -37,9 +36,7 @@ Result<std::string> AgentCommands::answer(const std::vector<std::string>& words)
   if (word == control::kAgentStatusCommand) return status();
   if (is_network_command(words)) return answer_network_command(&node_.local(), words);
   if (word == "clock") return connection_.clock_status();
-  return with_reason(
-      fail(Code::kBadRequest, "an agent runs on this machine; ask on one of the servers"),
-      control::kNotAServer);
+  return fail(Code::kBadRequest, "an agent runs on this machine; ask on one of the servers");
 }
 
 Result<std::string> AgentCommands::health() {

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "control/health.h"
-#include "network/api/overlap.h"
 #include "port/redirect.h"
 
 namespace coracle::daemon {

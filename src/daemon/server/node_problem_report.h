@@ -3,7 +3,6 @@
 // the server's own API cannot. It does not touch the disk.
 #pragma once
 
-#include <memory>
 #include <string>
 
 #include "api/writer.h"

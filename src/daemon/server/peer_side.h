@@ -21,8 +21,7 @@
 
 namespace coracle::daemon {
 
-class PeerSide final : public cluster::ClockReportSender,
-                       public control::MemberLinks,
+class PeerSide final : public control::MemberLinks,
                        peer::ClockListener,
                        peer::CallerListener,
                        port::Alarm {
@@ -52,7 +51,7 @@ class PeerSide final : public cluster::ClockReportSender,
   }
   bool is_probing() const override;
   bool is_connected(raft::NodeId member) const override;
-  void send_clock_report(std::string_view report) override {
+  void send_clock_report(std::string_view report) {
     if (peers_ != nullptr) peers_->send_clock_report(report);
   }
 

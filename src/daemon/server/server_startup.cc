@@ -259,7 +259,7 @@ Result<> ServerStartup::connect_store() {
   TRY(cluster::finish_joining(platform_.disk(), config_));
   TRY(cluster::check_same_cluster(config_, state_.identity));
   TRY(cluster::check_wish_to_join(store, platform_.disk(), config_));
-  state_.time->start_as_server(store, *state_.peers);
+  state_.time->start_as_server(store, {state_.peers.get(), &PeerSide::send_clock_report});
   if (restore_ && !state_.store_options.joining) guard_restore(*restore_);
   TRY(state_.peers->open(store.membership(), state_.identity, state_.identity_options));
   const Networks assumed = state_.layout().node_cidr;

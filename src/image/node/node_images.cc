@@ -70,7 +70,7 @@ void NodeImages::pull(PullRequest request, ImageTask& task) {
 
 Result<> NodeImages::open() {
   if (store_.runtime() == nullptr) TRY(store_.open());
-  store_.observe(host_);
+  subscription_ = store_.subscribe({&host_, &ImageHost::on_images_changed});
   return {};
 }
 

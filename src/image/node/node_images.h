@@ -29,8 +29,9 @@ struct ImageOptions {
 
 SpaceReserve space_reserve(port::Disk& disk, const ImageOptions& options);
 
-class ImageHost : public ImageUsers, public ImageObserver {
+class ImageHost : public ImageUsers {
  public:
+  virtual void on_images_changed() = 0;
   virtual void on_image_warning(std::string_view reason, const std::string& message) = 0;
   virtual Result<api::ImagePolicy> image_policy() const { return api::ImagePolicy(); }
 
@@ -80,6 +81,7 @@ class NodeImages final : PullerHost, ImportHost {
   port::Disk& disk_;
   ImageOptions options_;
   ImageHost& host_;
+  Handle subscription_;
   Images store_;
   Loader loader_;
   Puller puller_;

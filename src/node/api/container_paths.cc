@@ -20,8 +20,6 @@ std::string log_path(const NodeFiles& files,
 std::string termination_path(const NodeFiles& files,
                              const std::string& uid,
                              const std::string& id) {
-  std::string of_release = join({files.pod_directory(uid), "/termination/", id});  // 0.1.0
-  if (files.disk.stat(of_release)) return of_release;
   return bundle_path(files, uid, id) + "/termination-log";
 }
 

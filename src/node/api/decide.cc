@@ -2,7 +2,6 @@
 #include "node/api/decide.h"
 
 #include <algorithm>
-#include <array>
 
 #include "api/pod/pod_phase.h"
 #include "node/api/restart_rules.h"
@@ -13,9 +12,6 @@ namespace coracle::node {
 namespace {
 
 constexpr Duration kGraceMin = seconds(2);  // upstream minimumGracePeriodInSeconds
-constexpr std::array<std::string_view, 12> kActionNames = {
-    "create-sandbox", "move",          "fail",       "start",     "stop",        "signal",
-    "kill",           "image-backoff", "crash-loop", "reset-all", "end-sandbox", "delete"};
 
 bool succeeded(const ContainerState& state) {
   return state.run == RunState::kTerminated && state.ended && state.ended->exit_code == 0;
@@ -292,10 +288,6 @@ Mono own_stop_deadline(json::Node pod, const PodRecord& record, size_t container
 }
 
 }  // namespace
-
-std::string_view action_name(ActionType type) {
-  return kActionNames[static_cast<size_t>(type)];
-}
 
 Decision decide(json::Node pod, const PodRecord& record, Mono now) {
   return Decider(pod, record, now).run();

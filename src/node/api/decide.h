@@ -31,7 +31,6 @@ enum class ActionType : uint8_t {
   kEndSandbox,
   kDelete,  // DELETE with grace 0 at the API
 };
-std::string_view action_name(ActionType type);
 
 struct Action {
   ActionType type = ActionType::kMove;

@@ -2,7 +2,6 @@
 #include "node/pod/pod_context.h"
 
 #include "base/bytes.h"
-#include "json/utf8.h"
 
 namespace coracle::node {
 

@@ -82,17 +82,17 @@ Deed read_deed(json::Node action, json::Node container, std::string_view ip) {
 std::unique_ptr<Attempt> begin_attempt(const AttemptPlace& place,
                                        const Deed& deed,
                                        Duration timeout,
-                                       Attempt::Done& done) {
+                                       Attempt::Done done) {
   switch (deed.way) {
     case Way::kConnect:
-      return connect_attempt(place, deed, timeout, done);
+      return connect_attempt(place, deed, timeout, std::move(done));
     case Way::kHttp:
     case Way::kHttps:
-      return http_attempt(place, deed, timeout, done);
+      return http_attempt(place, deed, timeout, std::move(done));
     case Way::kGrpc:
-      return grpc_attempt(place, deed, timeout, done);
+      return grpc_attempt(place, deed, timeout, std::move(done));
     case Way::kCommand:
-      return command_attempt(place, deed, timeout, done);
+      return command_attempt(place, deed, timeout, std::move(done));
   }
   return nullptr;
 }

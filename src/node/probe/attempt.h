@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/callback.h"
 #include "base/result.h"
 #include "budget/pool.h"
 #include "json/tree.h"
@@ -63,21 +64,15 @@ struct AttemptPlace {
 // Destroying it gives up.
 class Attempt {
  public:
-  class Done {
-   public:
-    // May destroy the attempt. `why` with a success is a warning.
-    virtual void on_attempt(bool ok, std::string_view why) = 0;
-
-   protected:
-    ~Done() = default;
-  };
+  // May destroy the attempt. `why` with a success is a warning.
+  using Done = Callback<bool, std::string_view>;
   virtual ~Attempt() = default;
 };
 
 std::unique_ptr<Attempt> begin_attempt(const AttemptPlace& place,
                                        const Deed& deed,
                                        Duration timeout,
-                                       Attempt::Done& done);
+                                       Attempt::Done done);
 
 // As Go tells of a connection that did not come about.
 std::string dial_error(const Deed& deed, std::string_view why);
@@ -86,18 +81,18 @@ std::string dial_error(const Deed& deed, std::string_view why);
 std::unique_ptr<Attempt> connect_attempt(const AttemptPlace& place,
                                          const Deed& deed,
                                          Duration timeout,
-                                         Attempt::Done& done);
+                                         Attempt::Done done);
 std::unique_ptr<Attempt> http_attempt(const AttemptPlace& place,
                                       const Deed& deed,
                                       Duration timeout,
-                                      Attempt::Done& done);
+                                      Attempt::Done done);
 std::unique_ptr<Attempt> grpc_attempt(const AttemptPlace& place,
                                       const Deed& deed,
                                       Duration timeout,
-                                      Attempt::Done& done);
+                                      Attempt::Done done);
 std::unique_ptr<Attempt> command_attempt(const AttemptPlace& place,
                                          const Deed& deed,
                                          Duration timeout,
-                                         Attempt::Done& done);
+                                         Attempt::Done done);
 
 }  // namespace coracle::node

@@ -28,8 +28,8 @@ constexpr int kKilledExitCode = 128 + 9;
 
 class CommandAttempt final : public LateAttempt, port::CommandEvents {
  public:
-  CommandAttempt(const AttemptPlace& place, const Deed& deed, Duration timeout, Done& done)
-      : LateAttempt(place.clock, timeout, done) {
+  CommandAttempt(const AttemptPlace& place, const Deed& deed, Duration timeout, Done done)
+      : LateAttempt(place.clock, timeout, std::move(done)) {
     const Result<std::vector<std::string>> words = parse_command(deed.command);
     if (!words) {
       finish(false, words.error().message);
@@ -70,8 +70,8 @@ class CommandAttempt final : public LateAttempt, port::CommandEvents {
 std::unique_ptr<Attempt> command_attempt(const AttemptPlace& place,
                                          const Deed& deed,
                                          Duration timeout,
-                                         Attempt::Done& done) {
-  return std::make_unique<CommandAttempt>(place, deed, timeout, done);
+                                         Attempt::Done done) {
+  return std::make_unique<CommandAttempt>(place, deed, timeout, std::move(done));
 }
 
 }  // namespace coracle::node

@@ -10,8 +10,8 @@ namespace {
 
 class ConnectAttempt final : public LateAttempt, port::StreamEvents {
  public:
-  ConnectAttempt(const AttemptPlace& place, const Deed& deed, Duration timeout, Done& done)
-      : LateAttempt(place.clock, timeout, done),
+  ConnectAttempt(const AttemptPlace& place, const Deed& deed, Duration timeout, Done done)
+      : LateAttempt(place.clock, timeout, std::move(done)),
         deed_(deed) {
     port::StreamEvents& events = *this;
     stream_ = place.network.connect(deed_.endpoint, events);
@@ -40,8 +40,8 @@ std::string dial_error(const Deed& deed, std::string_view why) {
 std::unique_ptr<Attempt> connect_attempt(const AttemptPlace& place,
                                          const Deed& deed,
                                          Duration timeout,
-                                         Attempt::Done& done) {
-  return std::make_unique<ConnectAttempt>(place, deed, timeout, done);
+                                         Attempt::Done done) {
+  return std::make_unique<ConnectAttempt>(place, deed, timeout, std::move(done));
 }
 
 }  // namespace coracle::node

@@ -18,18 +18,19 @@ constexpr std::string_view kStatusNames[] = {"UNKNOWN", "SERVING", "NOT_SERVING"
 
 class GrpcAttempt final : public Attempt {
  public:
-  GrpcAttempt(const AttemptPlace& place, const Deed& deed, Duration timeout, Done& done)
+  GrpcAttempt(const AttemptPlace& place, const Deed& deed, Duration timeout, Done done)
       : authority_(host_and_port(deed.endpoint.host, deed.endpoint.port)),
         within_(join({" within ", std::to_string(timeout.seconds()), "s"})),
         channel_(place.clock,
                  place.network,
                  {deed.endpoint, "kube-probe/1.36", kHealthResponseBytesMax}) {
-    call_ = channel_.call("/grpc.health.v1.Health/Check",
-                          grpc::Writer().text(kHealthServiceField, deed.service), timeout,
-                          [this, &done](const grpc::Status& status, grpc::Message reply) {
-                            const std::string why = failure(status, reply);
-                            done.on_attempt(why.empty(), why);
-                          });
+    call_ = channel_.call(
+        "/grpc.health.v1.Health/Check", grpc::Writer().text(kHealthServiceField, deed.service),
+        timeout,
+        [this, on_end = std::move(done)](const grpc::Status& status, grpc::Message reply) mutable {
+          const std::string why = failure(status, reply);
+          on_end.complete(why.empty(), why);
+        });
   }
 
  private:
@@ -59,8 +60,8 @@ class GrpcAttempt final : public Attempt {
 std::unique_ptr<Attempt> grpc_attempt(const AttemptPlace& place,
                                       const Deed& deed,
                                       Duration timeout,
-                                      Attempt::Done& done) {
-  return std::make_unique<GrpcAttempt>(place, deed, timeout, done);
+                                      Attempt::Done done) {
+  return std::make_unique<GrpcAttempt>(place, deed, timeout, std::move(done));
 }
 
 }  // namespace coracle::node

@@ -37,8 +37,7 @@ Hook::Hook(const AttemptPlace& place,
 
 void Hook::begin() {
   if (turn_.is_open()) timer_->arm(place_.clock.now() + kHookTurnMax);
-  Attempt::Done& done = *this;
-  attempt_ = begin_attempt(place_, deed_, limit_, done);
+  attempt_ = begin_attempt(place_, deed_, limit_, {this, &Hook::on_attempt});
 }
 
 // The listener frees what is over later, not from inside this.

@@ -19,7 +19,7 @@ enum class HookType : uint8_t { kPostStart, kPreStop };
 // Receives the container's index, the hook's type, whether it has succeeded, and why not.
 using HookCallback = Callback<size_t, HookType, bool, std::string_view>;
 
-class Hook final : Attempt::Done, port::Alarm, budget::Waiter {
+class Hook final : port::Alarm, budget::Waiter {
  public:
   // `container`: its spec, of whose lifecycle `type` is done within `limit`.
   Hook(const AttemptPlace& place,
@@ -32,7 +32,7 @@ class Hook final : Attempt::Done, port::Alarm, budget::Waiter {
   bool over() const { return over_; }
 
  private:
-  void on_attempt(bool ok, std::string_view why) override;
+  void on_attempt(bool ok, std::string_view why);
   void on_alarm(port::Timer& timer) override;
   void on_granted(budget::Reservation&) override { begin(); }
   void on_refused(budget::Reservation&, const Error&) override {}  // It waits without a limit.

@@ -54,8 +54,8 @@ bool follow(Deed& deed, std::string_view location) {
 
 class HttpAttempt final : public LateAttempt, http::ClientEvents {
  public:
-  HttpAttempt(const AttemptPlace& place, const Deed& deed, Duration timeout, Done& done)
-      : LateAttempt(place.clock, timeout, done),
+  HttpAttempt(const AttemptPlace& place, const Deed& deed, Duration timeout, Done done)
+      : LateAttempt(place.clock, timeout, std::move(done)),
         place_(place),
         deed_(deed) {
     ask();
@@ -131,8 +131,8 @@ void HttpAttempt::on_failed(std::string_view why) {
 std::unique_ptr<Attempt> http_attempt(const AttemptPlace& place,
                                       const Deed& deed,
                                       Duration timeout,
-                                      Attempt::Done& done) {
-  return std::make_unique<HttpAttempt>(place, deed, timeout, done);
+                                      Attempt::Done done) {
+  return std::make_unique<HttpAttempt>(place, deed, timeout, std::move(done));
 }
 
 }  // namespace coracle::node

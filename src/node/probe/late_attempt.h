@@ -12,9 +12,9 @@ namespace coracle::node {
 // end of the turn. The first word counts.
 class LateAttempt : public Attempt, protected port::Alarm, port::TurnEnd {
  public:
-  LateAttempt(port::Clock& clock, Duration timeout, Done& done)
+  LateAttempt(port::Clock& clock, Duration timeout, Done done)
       : clock_(clock),
-        done_(done),
+        done_(std::move(done)),
         timer_(clock.timer(*this)) {
     timer_->arm(clock.now() + timeout);
   }
@@ -32,11 +32,11 @@ class LateAttempt : public Attempt, protected port::Alarm, port::TurnEnd {
  private:
   void on_turn_end() final {
     const std::string why = std::move(why_);
-    done_.on_attempt(ok_, why);  // this may be gone now
+    done_(ok_, why);  // this may be gone now
   }
 
   port::Clock& clock_;
-  Done& done_;
+  Done done_;
   std::unique_ptr<port::Timer> timer_;
   std::string why_;
   bool ok_ = false;

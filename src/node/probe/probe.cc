@@ -59,8 +59,7 @@ void Probe::on_alarm(port::Timer&) {
 
 // The time-out counts from here, so a probe does not fail because it had to wait for others.
 void Probe::begin() {
-  Attempt::Done& done = *this;
-  attempt_ = begin_attempt(place_.attempt, deed_, timeout_, done);
+  attempt_ = begin_attempt(place_.attempt, deed_, timeout_, {this, &Probe::on_attempt});
 }
 
 void Probe::on_attempt(bool ok, std::string_view why) {

@@ -34,7 +34,7 @@ struct ProbePlace {
   std::string ip;
 };
 
-class Probe final : Attempt::Done, port::Alarm, budget::Waiter {
+class Probe final : port::Alarm, budget::Waiter {
  public:
   Probe(json::Node container, ProbePlace place, ProbeListener& listener);
   // A pause ends the attempt that is under way, and leaves the verdict and the counts as they are.
@@ -50,7 +50,7 @@ class Probe final : Attempt::Done, port::Alarm, budget::Waiter {
   void on_granted(budget::Reservation&) override { begin(); }
   void on_refused(budget::Reservation&, const Error&) override {}  // It waits without a limit.
   void begin();
-  void on_attempt(bool ok, std::string_view why) override;
+  void on_attempt(bool ok, std::string_view why);
 
   ProbePlace place_;
   ProbeListener& listener_;

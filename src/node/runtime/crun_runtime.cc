@@ -123,18 +123,16 @@ class CrunSandbox final : public RuntimeSandbox, port::SandboxEvents {
   bool has_volume_failed_ = false;
 };
 
-// Only a container that release 0.1.0 started has its bundle on the data disk.
 Result<std::unique_ptr<port::Command>> CrunSandbox::exec(const ExecRequest& request,
                                                          port::CommandEvents& events) {
-  std::string bundle = join({directories_.run, "/bundles/", request.directory});
-  if (!disk_.stat(bundle)) bundle = join({directories_.data, "/containers/", request.directory});
+  const std::string bundle = join({directories_.run, "/bundles/", request.directory});
   port::CommandOptions options;
   options.id = request.id;
   options.process = TRY(joining_process(disk_, bundle, request.words, request.terminal));
   options.input = request.input;
   options.terminal = request.terminal;
   options.kill_descendants = request.timeout.has_value();
-  if (disk_.stat(directories_.run)) options.scratch_directory = directories_.run;
+  options.scratch_directory = directories_.run;
   return shim_->run(options, events);
 }
 

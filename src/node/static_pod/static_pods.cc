@@ -20,8 +20,9 @@ PodName pod_name_of(const api::Object& pod) {
 
 }  // namespace
 
-StaticPods::StaticPods(const Context& context, Options options)
+StaticPods::StaticPods(const Context& context, Options options, ProblemCallback on_problem)
     : context_(context),
+      on_problem_(std::move(on_problem)),
       options_(std::move(options)),
       records_(context.disk, context.queues, options_.data_directory),
       mirrors_(context.client, context.clock, options_.source.node_name, *this),
@@ -112,7 +113,7 @@ void StaticPods::publish(const api::Change& change) {
 }
 
 void StaticPods::on_mirror_refused(const std::string& message) {
-  context_.listener.on_static_pod_problem("FailedCreateMirrorPod", message);
+  on_problem_("FailedCreateMirrorPod", message);
 }
 
 // --- Files
@@ -129,8 +130,7 @@ void StaticPods::on_files_changed() {
 
 void StaticPods::take_scan(StaticScan scan) {
   for (const std::string& problem : scan.problems) {
-    if (std::ranges::count(problems_, problem) == 0)
-      context_.listener.on_static_pod_problem("InvalidStaticPod", problem);
+    if (std::ranges::count(problems_, problem) == 0) on_problem_("InvalidStaticPod", problem);
   }
   problems_ = std::move(scan.problems);
   wanted_ = std::move(scan.manifests);

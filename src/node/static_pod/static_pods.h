@@ -13,6 +13,7 @@
 
 #include "api/client.h"
 #include "base/backoff.h"
+#include "base/callback.h"
 #include "base/subscribers.h"
 #include "node/static_pod/mirror_pods.h"
 #include "node/static_pod/static_record.h"
@@ -30,14 +31,8 @@ class StaticPods final : public api::Client,
                          port::TurnEnd,
                          port::Alarm {
  public:
-  class Listener {
-   public:
-    // Once for each problem, until it has been absent.
-    virtual void on_static_pod_problem(std::string_view reason, const std::string& message) = 0;
-
-   protected:
-    ~Listener() = default;
-  };
+  // Receives a reason and a message, once for each problem until it has been absent.
+  using ProblemCallback = Callback<std::string_view, const std::string&>;
   struct Context {
     api::Client& client;
     port::Clock& clock;
@@ -45,7 +40,6 @@ class StaticPods final : public api::Client,
     port::Random& random;
     port::JobQueues& queues;
     port::FileWatcher& files;
-    Listener& listener;
   };
   struct Options {
     StaticSource source;
@@ -54,7 +48,7 @@ class StaticPods final : public api::Client,
   };
 
   // Reads the directory, so the state is complete afterwards.
-  StaticPods(const Context& context, Options options);
+  StaticPods(const Context& context, Options options, ProblemCallback on_problem);
   StaticPods(const StaticPods&) = delete;
   StaticPods& operator=(const StaticPods&) = delete;
 
@@ -116,6 +110,7 @@ class StaticPods final : public api::Client,
   void publish(const api::Change& change);
 
   Context context_;
+  ProblemCallback on_problem_;
   const Options options_;
   StaticRecords records_;
   StaticManifests wanted_;

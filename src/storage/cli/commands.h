@@ -2,7 +2,6 @@
 // The subcommands of `coracle volume`.
 #pragma once
 
-#include <memory>
 #include <string>
 
 #include "cli/io/archive_file.h"

@@ -6,7 +6,6 @@
 #include "base/search.h"
 #include "cli/io/command_io.h"
 #include "cli/io/progress_bar.h"
-#include "port/linux/os_error.h"
 #include "storage/cli/api_stream.h"
 #include "storage/cli/commands.h"
 

@@ -10,7 +10,6 @@
 #include "base/bytes.h"
 #include "controllers/node_state.h"
 #include "controllers/pods.h"
-#include "port/random.h"
 #include "storage/controller/provisioning.h"
 #include "storage/controller/replica_placement.h"
 #include "storage/controller/rows.h"

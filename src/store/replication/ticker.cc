@@ -16,7 +16,7 @@ Ticker::Ticker(const Replica& replica, Listener& listener)
 void Ticker::arm_tick() {
   if (raft_.alone() || status_.stopped() || tick_timer_->armed()) return;
   const Timing& timing = parts_.options.timing;
-  storage_.state().slices().listen(*this, timing.tick);
+  storage_.state().slices().listen({this, &Ticker::on_slice_end}, timing.tick);
   // A leader wakes only for its heartbeats; keep_heartbeat_interval() gives the ticks in between.
   tick_due_ = parts_.clock.now() + (raft_.leads() ? timing.heartbeat() : timing.tick);
   tick_timer_->arm(tick_due_);

@@ -9,7 +9,7 @@
 
 namespace coracle::store {
 
-class Ticker final : port::Alarm, SliceListener {
+class Ticker final : port::Alarm {
  public:
   class Listener {
    public:
@@ -40,7 +40,7 @@ class Ticker final : port::Alarm, SliceListener {
   }
   void keep_heartbeat_interval(Mono now);
   void record_commit_without_leader();
-  void on_slice_end() override;
+  void on_slice_end();
   void on_tick();
 
   StoreParts& parts_;

@@ -15,13 +15,13 @@ namespace coracle::sim {
 class ClockReports final : port::Alarm {
  public:
   // One running server's end.
-  class Port final : public cluster::ClockReportSender {
+  class Port final {
    public:
     Port(ClockReports& all, raft::NodeId member, cluster::ClusterTime& time);
     ~Port();
     Port(const Port&) = delete;
     Port& operator=(const Port&) = delete;
-    void send_clock_report(std::string_view report) override;
+    void send_clock_report(std::string_view report);
 
    private:
     friend class ClockReports;

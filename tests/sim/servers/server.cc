@@ -133,7 +133,8 @@ Result<> Server::open_store(std::optional<store::Joining> joining) {
   if (!machine_.disk().platter().powered()) return fail(Code::kIo, "the power failed");
   daemon_ = std::move(daemon);
   daemon_->clock_reports = std::make_unique<ClockReports::Port>(clock_reports_, member_, *time_);
-  time_->start_as_server(store(), *daemon_->clock_reports);
+  time_->start_as_server(store(),
+                         {&*daemon_->clock_reports, &ClockReports::Port::send_clock_report});
   if (config_.cluster_reset) ledger_.restart_from(store());
   ledger_.read_replayed(store());
   subscription_ += store().subscribe({&ledger_, &Ledger::on_change});

@@ -17,7 +17,7 @@ port::HostAddress held(const char* link, const char* address, bool has_default_r
 }
 
 // A daemon named gw5 that starts again whenever its watch asks for it.
-class NodeAddressTest : public ::testing::Test, AddressWatch::Listener {
+class NodeAddressTest : public ::testing::Test {
  protected:
   NodeAddressTest() {
     config_.data_dir = "/data";
@@ -64,11 +64,10 @@ class NodeAddressTest : public ::testing::Test, AddressWatch::Listener {
     current_ = choose_node_address(config_, machine_.disk(), links_.of_host);
     watch_.emplace(AddressWatch::Context{config_, machine_.clock(), machine_.disk(),
                                          machine_.queues().queue(port::QueueName::kNodeState),
-                                         links_, cluster_.state(), *this},
-                   "gw5", current_);
+                                         links_, cluster_.state()},
+                   "gw5", current_, [this] { has_changed_ = true; });
     watch_->check();
   }
-  void on_address_changed() override { has_changed_ = true; }
   void on_change(const api::Change& change) {
     if (watch_) watch_->observe(change);
   }

@@ -9,17 +9,16 @@
 namespace coracle::node {
 namespace {
 
-struct KeyRig final : NodeKey::Listener {
+struct KeyRig final {
   explicit KeyRig(uint64_t seed = 1) : world(seed) {
     ASSERT(machine.disk().make_directories("/data", 0700) && machine.disk().sync_directory("/"));
     cluster.put(api::kNode, "metadata: {name: gw1}");
     start();
   }
-  void on_key_changed() override {}
   void start() {
     key.emplace(NodeKey::Context{cluster, machine.clock(), machine.disk(), machine.random(),
-                                 machine.queues().queue(port::QueueName::kNodeState), *this},
-                "gw1", "/data");
+                                 machine.queues().queue(port::QueueName::kNodeState)},
+                "gw1", "/data", Callback<>());
     key->publish({{}, 51820});
     world.run_for(seconds(30));
   }

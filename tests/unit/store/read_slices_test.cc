@@ -8,10 +8,10 @@
 namespace coracle::store {
 namespace {
 
-class ReadSlicesTest : public ::testing::Test, public SliceListener {
+class ReadSlicesTest : public ::testing::Test {
  protected:
-  ReadSlicesTest() { slices.listen(*this, milliseconds(100)); }
-  void on_slice_end() override { ++ends; }
+  ReadSlicesTest() { slices.listen({this, &ReadSlicesTest::on_slice_end}, milliseconds(100)); }
+  void on_slice_end() { ++ends; }
   // The turn goes on: only the wall clock moves.
   void read_for(Duration time) {
     machine.clock().set_wall(machine.clock().wall() + time);

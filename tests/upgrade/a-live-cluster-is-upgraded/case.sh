@@ -46,6 +46,7 @@ for upgraded in $SERVERS; do
     everything_works
   done
 done
+contains "the new command's status of the old agent" "$(host 9 "$CORACLE" status --data-dir "$WORK/h9/data" --run-dir /run/coracle)" "agent: h9"
 stop_daemon 9
 start_agent 9
 eventually 20 ks 6 -n shop logs db-0

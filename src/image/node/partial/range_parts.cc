@@ -2,7 +2,6 @@
 #include "image/node/partial/range_parts.h"
 
 #include <algorithm>
-#include <array>
 
 #include "base/bytes.h"
 

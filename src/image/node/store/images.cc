@@ -370,7 +370,7 @@ void Images::remove(const std::vector<std::string>& names, ImageTasks& tasks) {
     return save(std::move(outcome), tasks);
   }
   ++version_;
-  if (observer_ != nullptr) observer_->on_images_changed();
+  subscribers_.notify();
   runtime_->remove(std::move(ids), std::move(outcome), tasks);
 }
 
@@ -388,7 +388,7 @@ void Images::mirror(std::vector<Image> images) {
   }
   images_ = std::move(images);
   ++version_;
-  if (observer_ != nullptr) observer_->on_images_changed();
+  subscribers_.notify();
 }
 
 void Images::mark_pulled(std::string_view id) {
@@ -399,7 +399,7 @@ void Images::save(ImageOutcome outcome, ImageTasks& tasks) {
   ++version_;
   ++saves_;
   job_queue_.submit(jobs_, std::make_unique<SaveJob>(*this, std::move(outcome), tasks));
-  if (observer_ != nullptr) observer_->on_images_changed();
+  subscribers_.notify();
 }
 
 // --- Unfinished work

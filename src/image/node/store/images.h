@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "base/subscribers.h"
 #include "image/api/image.h"
 #include "image/api/store_paths.h"
 #include "image/api/task.h"
@@ -32,21 +33,13 @@ struct ImagePorts {
 
 class RuntimeImages;
 
-class ImageObserver {
- public:
-  virtual void on_images_changed() = 0;
-
- protected:
-  ~ImageObserver() = default;
-};
-
 class Images {
  public:
   Images(const ImagePorts& ports, std::string root, std::string firmware_root);
 
   Result<> read();  // reads the tables and writes nothing; what is incomplete is left out
   Result<> open();  // instead of read(), for a store that is to be changed
-  void observe(ImageObserver& observer) { observer_ = &observer; }
+  Handle subscribe(Callback<> on_change) { return subscribers_.add(std::move(on_change)); }
 
   const std::vector<Image>& all() const { return images_; }
   // By any form of a name, by "sha256:<hex>" of the ID, or by 12 or more of its hex digits.
@@ -114,7 +107,7 @@ class Images {
   ImagePorts ports_;
   StorePaths paths_;
   StorePaths firmware_;
-  ImageObserver* observer_ = nullptr;
+  Subscribers<> subscribers_;
   RuntimeImages* runtime_ = nullptr;
   std::vector<Image> images_;      // in the order in which they were added
   std::vector<NewImage> unsaved_;  // whose configs or signatures are not on disk yet

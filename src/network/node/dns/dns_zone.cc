@@ -2,7 +2,6 @@
 #include "network/node/dns/dns_zone.h"
 
 #include <algorithm>
-#include <array>
 
 #include "api/network/service_ranges.h"
 #include "base/bytes.h"

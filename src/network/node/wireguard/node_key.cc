@@ -26,8 +26,12 @@ std::string rotation_request(const api::Object& node) {
 
 }  // namespace
 
-NodeKey::NodeKey(const Context& context, std::string node_name, const std::string& data_dir)
+NodeKey::NodeKey(const Context& context,
+                 std::string node_name,
+                 const std::string& data_dir,
+                 Callback<> on_change)
     : context_(context),
+      on_change_(std::move(on_change)),
       node_name_(std::move(node_name)),
       path_(data_dir + "/wireguard.json") {
   subscription_ += context_.client.subscribe({this, &NodeKey::on_change});
@@ -55,7 +59,7 @@ void NodeKey::continue_after(const Result<>& outcome) {
 
 void NodeKey::set_problem(const Result<>& outcome) {
   problem_ = outcome ? "" : outcome.error().message;
-  context_.listener.on_key_changed();
+  on_change_();
 }
 
 void NodeKey::load() {
@@ -120,7 +124,7 @@ void NodeKey::reconcile() {
       api::wireguard_record(*node).value_or(api::WireGuardRecord());
   if (keys_.size() > 1 && published.public_key == keys_.back().public_key) {
     keys_.erase(keys_.begin(), keys_.end() - 1);
-    context_.listener.on_key_changed();
+    on_change_();
     return save(keys_);
   }
   std::string request = rotation_request(*node);

@@ -10,6 +10,7 @@
 
 #include "api/network/pod_encryption.h"
 #include "api/writer.h"
+#include "base/callback.h"
 #include "pki/x25519.h"
 #include "port/clock.h"
 #include "port/disk.h"
@@ -21,23 +22,19 @@ class NodeKey final {
  public:
   static constexpr Duration kLife = minutes(90 * 24 * 60);
 
-  class Listener {
-   public:
-    virtual void on_key_changed() = 0;  // or problem()
-
-   protected:
-    ~Listener() = default;
-  };
   struct Context {
     api::Client& client;
     port::Clock& clock;
     port::Disk& disk;
     port::Random& random;
     port::JobQueue& queue;
-    Listener& listener;
   };
 
-  NodeKey(const Context& context, std::string node_name, const std::string& data_dir);
+  // `on_change` is called when the key or problem() changes.
+  NodeKey(const Context& context,
+          std::string node_name,
+          const std::string& data_dir,
+          Callback<> on_change);
   NodeKey(const NodeKey&) = delete;
   NodeKey& operator=(const NodeKey&) = delete;
 
@@ -66,6 +63,7 @@ class NodeKey final {
   void set_problem(const Result<>& outcome);
 
   Context context_;
+  Callback<> on_change_;
   const std::string node_name_;
   const std::string path_;
   std::vector<Key> keys_;  // as saved: the one in use, and perhaps its successor

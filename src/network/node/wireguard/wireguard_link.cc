@@ -22,9 +22,10 @@ WireGuardLink::WireGuardLink(const WireGuardContext& context,
       options_(options),
       queue_(queue),
       key_({context.client, context.clock, context.disk, context.random,
-            context.queues.queue(port::QueueName::kNodeState), *this},
+            context.queues.queue(port::QueueName::kNodeState)},
            options.node_name,
-           options.data_dir),
+           options.data_dir,
+           {this, &WireGuardLink::on_key_changed}),
       tick_(context.clock.timer(*this)),
       sync_(context.clock.timer(*this)) {}
 

@@ -35,7 +35,7 @@ struct WireGuardOptions {
   bool is_metered = false;
 };
 
-class WireGuardLink final : port::Alarm, port::DatagramEvents, NodeKey::Listener {
+class WireGuardLink final : port::Alarm, port::DatagramEvents {
  public:
   WireGuardLink(const WireGuardContext& context,
                 const WireGuardOptions& options,
@@ -50,7 +50,7 @@ class WireGuardLink final : port::Alarm, port::DatagramEvents, NodeKey::Listener
  private:
   void on_alarm(port::Timer& timer) override;
   void on_datagram(std::string_view bytes, const port::Endpoint& from) override;
-  void on_key_changed() override;
+  void on_key_changed();
   void carry_out();
   void sync();
   Result<> on_applied(const AppliedPlan& applied);

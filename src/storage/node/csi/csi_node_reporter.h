@@ -3,7 +3,6 @@
 // the node IDs and topology labels on its Node, and status.volumesInUse.
 #pragma once
 
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>

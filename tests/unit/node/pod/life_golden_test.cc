@@ -8,6 +8,7 @@
 //   decide             prints the actions
 //   status             prints the status as YAML
 //   summary            prints its phase, reason and container states
+#include <array>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -22,6 +23,14 @@
 
 namespace coracle::node {
 namespace {
+
+constexpr std::array<std::string_view, 12> kActionNames = {
+    "create-sandbox", "move",          "fail",       "start",     "stop",        "signal",
+    "kill",           "image-backoff", "crash-loop", "reset-all", "end-sandbox", "delete"};
+
+std::string_view action_name(ActionType type) {
+  return kActionNames[static_cast<size_t>(type)];
+}
 
 class Script {
  public:
