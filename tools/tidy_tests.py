@@ -18,13 +18,21 @@ import unity  # noqa: E402
 FOLDER = "build/tidy"
 FLAGS = ["-std=c++2b", "-fno-exceptions", "-fno-rtti", "-Isrc", "-I."]
 ENTRY_POINT = re.compile(r"(?<=int )(main|LLVMFuzzerTestOneInput|LLVMFuzzerInitialize)(?=\()")
+PRIVATE_TO_THE_END = re.compile(
+    r"^namespace \{$((?:(?!^\}  // namespace$).)*)^\}  // namespace$(?=\s*\}  // namespace \S+\s*\Z)", re.M | re.S)
+
+
+def isolate(text: str, index: int) -> str:
+    """Gives a file's private names a namespace of their own. A clash would make the unit fail, and be checked again in halves."""
+    text = ENTRY_POINT.sub(f"entry_point_{index}", text)
+    return PRIVATE_TO_THE_END.sub(lambda match: f"namespace file_{index} {{ namespace {{{match[1]}}}}}", text)
 
 
 def concatenate(path: str, files: list[str]) -> list[str]:
     """Writes the unit and returns the origin of each of its lines."""
     lines, origins = [], []
     for index, file in enumerate(files):
-        text = f'#include "{file}"' if file.endswith(".h") else ENTRY_POINT.sub(f"entry_point_{index}", cpp_names.read(file))
+        text = f'#include "{file}"' if file.endswith(".h") else isolate(cpp_names.read(file), index)
         for number, line in enumerate(text.split("\n"), 1):
             lines.append(line)
             origins.append(f"{file}:{number}")
