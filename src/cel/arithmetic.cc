@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The operators + - * / %, with checked ranges.
 #include <algorithm>
+#include <utility>
 
 #include "cel/evaluation.h"
 #include "cel/library.h"
@@ -8,46 +9,31 @@
 namespace coracle::cel {
 namespace {
 
+Value zero_divisor_error(Op op) {
+  return error(op == Op::kDivide ? "division by zero" : "modulus by zero");
+}
+
+// False if the result overflows. The caller has refused a division by zero.
+template <typename Integer>
+bool calculate(Op op, Integer a, Integer b, Integer& out) {
+  if (op == Op::kAdd) return !__builtin_add_overflow(a, b, &out);
+  if (op == Op::kSubtract) return !__builtin_sub_overflow(a, b, &out);
+  if (op == Op::kMultiply) return !__builtin_mul_overflow(a, b, &out);
+  if (std::cmp_equal(a, INT64_MIN) && std::cmp_equal(b, -1)) return false;
+  out = op == Op::kDivide ? a / b : a % b;
+  return true;
+}
+
 Value of_integers(Op op, int64_t a, int64_t b, Type type) {
-  int64_t out = 0;
-  bool over = false;
-  switch (op) {
-    case Op::kAdd:
-      over = __builtin_add_overflow(a, b, &out);
-      break;
-    case Op::kSubtract:
-      over = __builtin_sub_overflow(a, b, &out);
-      break;
-    case Op::kMultiply:
-      over = __builtin_mul_overflow(a, b, &out);
-      break;
-    default:
-      if (b == 0) return error(op == Op::kDivide ? "division by zero" : "modulus by zero");
-      over = a == INT64_MIN && b == -1;
-      if (!over) out = op == Op::kDivide ? a / b : a % b;
-  }
-  if (over) return error(type == Type::kInt ? "integer overflow" : "duration overflow");
-  return integer(out, type);
+  if (b == 0 && (op == Op::kDivide || op == Op::kRemainder)) return zero_divisor_error(op);
+  if (int64_t out = 0; calculate(op, a, b, out)) return integer(out, type);
+  return error(type == Type::kInt ? "integer overflow" : "duration overflow");
 }
 
 Value of_naturals(Op op, uint64_t a, uint64_t b) {
+  if (b == 0 && (op == Op::kDivide || op == Op::kRemainder)) return zero_divisor_error(op);
   uint64_t out = 0;
-  bool over = false;
-  switch (op) {
-    case Op::kAdd:
-      over = __builtin_add_overflow(a, b, &out);
-      break;
-    case Op::kSubtract:
-      over = __builtin_sub_overflow(a, b, &out);
-      break;
-    case Op::kMultiply:
-      over = __builtin_mul_overflow(a, b, &out);
-      break;
-    default:
-      if (b == 0) return error(op == Op::kDivide ? "division by zero" : "modulus by zero");
-      out = op == Op::kDivide ? a / b : a % b;
-  }
-  return over ? error("unsigned integer overflow") : natural(out);
+  return calculate(op, a, b, out) ? natural(out) : error("unsigned integer overflow");
 }
 
 Value of_doubles(Op op, double a, double b) {
