@@ -134,6 +134,7 @@ Result<std::string> restore_by_way_of(const std::string& staging,
                                       store::BackupFile& backup,
                                       std::span<const std::string> revocations) {
   port::Disk& disk = host.disk();
+  const DataFormat format = TRY(read_data_format(disk, config.data_dir));
   const store::Vault given = TRY(load_backup_keys(host, config));
   const std::optional<ClusterFiles> files = TRY(cluster_files_of(backup, given));
   // The backup's log may add a key, and the operator's copy of the file stays as it is.
@@ -163,8 +164,7 @@ Result<std::string> restore_by_way_of(const std::string& staging,
   TRY(forget_found_cluster(disk, config.data_dir));
   const std::string directory = config.data_dir + "/store";
   // Otherwise the first start would take the store for that of an earlier release.
-  if (TRY(read_data_format(disk, config.data_dir)) == DataFormat::kUnrecorded)
-    record_data_format(disk, config.data_dir);
+  if (format == DataFormat::kUnrecorded) record_data_format(disk, config.data_dir);
   TRY(disk.remove_directory(directory));
   TRY(disk.rename(options.directory, directory));
   TRY(disk.sync_directory(config.data_dir));

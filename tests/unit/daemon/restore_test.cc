@@ -72,6 +72,18 @@ struct RestoreTest : ::testing::Test {
   SimulatedCluster cluster;
 };
 
+TEST_F(RestoreTest, TheDirectoryOfALaterReleaseIsRefusedBeforeAnyKeyIsInstalled) {
+  cluster.form(1);
+  back_up();
+  SimulatedDevice& spare = cluster.add("server");
+  port::Disk& disk = spare.host().disk();
+  ASSERT_TRUE(disk.make_directories(spare.config.data_dir));
+  ASSERT_TRUE(disk.write_file(spare.config.data_dir + "/format.json",
+                              R"({"format":999,"release":"99.0.0"})", 0600));
+  EXPECT_TRUE(contains(restore_on(spare), "install the newer release again"));
+  EXPECT_FALSE(disk.stat(spare.config.data_dir + "/pki"));
+}
+
 TEST_F(RestoreTest, ASpareThatIsPluggedInStopsItselfAndNeverTheCluster) {
   SimulatedDevice& spare = unplugged_spare();
   cluster.world.run_for(minutes(5));
