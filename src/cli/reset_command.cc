@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cli/io/json_output.h"
 #include "cli/reset/device_reset.h"
 #include "cli/reset/reset_report.h"
 #include "cluster/startup/node_name.h"
@@ -24,9 +25,7 @@ struct ServerStanding {
 };
 
 ServerStanding ask_standing(port_linux::Machine& machine, const Config& config) {
-  const Result<std::string> text =
-      control::ask_daemon(machine, control::control_path(config.run_dir),
-                          {std::string(control::kJsonPrefix), "standing"});
+  const Result<std::string> text = ask_for_json(machine, config, {"standing"});
   json::Tree tree;
   if (!text || !tree.parse(*text)) return {};
   return {std::string(tree.root()["name"].string()), tree.root()["removed"].boolean()};

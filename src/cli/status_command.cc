@@ -124,9 +124,8 @@ Result<> show_node_details(ApiSession& session, std::string_view api_vip) {
   return {};
 }
 
-bool lacks_quorum(port_linux::Machine& machine, const std::string& control) {
-  const Result<std::string> text =
-      control::ask_daemon(machine, control, {std::string(control::kJsonPrefix), "standing"});
+bool lacks_quorum(port_linux::Machine& machine, const Config& config) {
+  const Result<std::string> text = ask_for_json(machine, config, {"standing"});
   json::Tree tree;
   return text && tree.parse(*text) && !tree.root()["quorum"].boolean() &&
          !tree.root()["removed"].boolean();
@@ -211,10 +210,10 @@ Result<int> run_status(const Arguments& arguments) {
     if (const auto members = control::ask_daemon(machine, control, {"member", "list"}))
       print(*members + "\n");
   }
-  if (!lacks_quorum(machine, control)) {
+  if (!lacks_quorum(machine, config)) {
     const Result<> shown = show_objects(machine, config);
     if (shown) return 0;
-    if (!lacks_quorum(machine, control)) return shown.error();  // It may have noticed only now.
+    if (!lacks_quorum(machine, config)) return shown.error();  // It may have noticed only now.
   }
   print(without_quorum(machine.disk(), config));
   return fail(Code::kUnavailable, "this server has no quorum");
