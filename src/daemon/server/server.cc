@@ -90,8 +90,9 @@ Result<> Server::start_operations() {
       backup::ServerContext{platform, *state_.store, state_.vault, state_.options()},
       backup::Nodes{control_plane_->nodes(), node_ ? node_->captures() : nullptr}, client,
       state_.node_name());
-  commands_ = std::make_unique<ServerCommands>(state_, certificates_->context(), *backups_,
-                                               node_ ? &node_->node() : nullptr);
+  commands_ =
+      std::make_unique<ServerCommands>(state_, certificates_->context(), control_plane_->api(),
+                                       *backups_, node_ ? &node_->node() : nullptr);
   TRY(certificates_->start());
   TRY(commands_->listen());
   vip_reporter_ = std::make_unique<proxy::VipReporter>(client, platform.clock(), state_.node_name(),

@@ -9,9 +9,11 @@ namespace coracle::daemon {
 
 ServerCommands::ServerCommands(ServerState& state,
                                const cluster::CredentialContext& context,
+                               const apiserver::ApiServer& api,
                                backup::BackupController& repository,
                                LocalNode* node)
     : state_(state),
+      api_(api),
       repository_(repository),
       node_(node),
       control_(*this),
@@ -65,6 +67,7 @@ Result<std::string> ServerCommands::answer(const std::vector<std::string>& words
 
 Result<std::string> ServerCommands::health() {
   TRY(control::check_member_health(*state_.store));
+  if (!api_.ready()) return fail(Code::kUnavailable, "this server's API is not ready yet");
   if (node_ == nullptr) return std::string();
   TRY(node_->check_runtime());
   TRY(control::check_node_health(*state_.store, state_.node_name(),

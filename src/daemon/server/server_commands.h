@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "apiserver/server.h"
 #include "backup/server/backup_desk.h"
 #include "control/control.h"
 #include "control/credential_handler.h"
@@ -22,6 +23,7 @@ class ServerCommands final : control::ControlSite, backup::RequestReplies {
   // `node` is null with disable-agent.
   ServerCommands(ServerState& state,
                  const cluster::CredentialContext& context,
+                 const apiserver::ApiServer& api,
                  backup::BackupController& repository,
                  LocalNode* node);
 
@@ -40,6 +42,7 @@ class ServerCommands final : control::ControlSite, backup::RequestReplies {
   Result<std::string> rotate_secrets_key();
 
   ServerState& state_;
+  const apiserver::ApiServer& api_;
   backup::BackupController& repository_;
   LocalNode* const node_;
   control::ControlServer control_;

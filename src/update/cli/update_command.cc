@@ -59,17 +59,16 @@ Result<std::string> health_gate(port_linux::Machine& machine, const std::string&
   return std::string("healthy\n");
 }
 
-Result<> check_server_is_ready(port_linux::Machine& machine,
-                               json::Node server,
-                               std::string_view ca) {
+// Fails if the server does not answer.
+Result<bool> is_server_ready(port_linux::Machine& machine, json::Node server, std::string_view ca) {
   const port::Endpoint endpoint = TRY(cluster::parse_server(server["address"].string()));
   http::TlsClientOptions tls;
   tls.ca_pem = ca;
   tls.server_name = "kubernetes";
   const auto session = TRY(ApiSession::open(machine, endpoint, tls));
   const Result<std::string> ready = session->get("/readyz");
-  if (ready) return {};
-  return session->status() == 0 ? ready.error() : fail(Code::kUnavailable, "it is not ready");
+  if (!ready && session->status() == 0) return ready.error();
+  return ready.has_value();
 }
 
 // A server that goes down between the probe and the lock holds the lock, or has failed unasked.
@@ -79,9 +78,12 @@ Result<std::string> reboot_gate(port_linux::Machine& machine, const std::string&
   json::Tree tree;
   const json::Node cluster = TRY(tree.parse(text));
   for (const json::Node server : cluster["servers"]) {
-    const Result<> ready = check_server_is_ready(machine, server, cluster["ca"].string());
-    if (ready) continue;
+    const Result<bool> ready = is_server_ready(machine, server, cluster["ca"].string());
+    if (ready && *ready) continue;
     const std::string_view name = server["name"].string();
+    if (ready)
+      return fail(Code::kUnavailable,
+                  join({"server \"", name, "\" is not ready; run `coracle health` on it"}));
     return fail(
         Code::kUnavailable,
         join({"server \"", name, "\" is down (", ready.error().message,

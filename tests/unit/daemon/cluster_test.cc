@@ -90,6 +90,20 @@ TEST_F(DaemonTest, AServerRestartsWhenItsDiskWorksAgain) {
   EXPECT_TRUE(cluster.has(cluster[1], "meanwhile"));
 }
 
+// The next server of a rolling update asks /readyz whether it may reboot.
+TEST_F(DaemonTest, ARestartedServerIsHealthyOnlyOnceItsApiIsReady) {
+  ASSERT_NO_FATAL_FAILURE(cluster.form(3));
+  for (size_t restart = 0; restart < 6; ++restart) {
+    SimulatedDevice& server = cluster[restart % 3];
+    server.kill();
+    server.start();
+    for (int step = 0; step < 3000 && !server.command({"health"}); ++step)
+      cluster.world.run_for(milliseconds(10));
+    const cluster::ApiResponse response = cluster.request(server, "GET", "/readyz");
+    EXPECT_EQ(response.body ? *response.body : response.body.error().message, "ok") << restart;
+  }
+}
+
 TEST_F(DaemonTest, AServerWhoseDiskFailsWhileItWaitsForTheStateExits) {
   ASSERT_NO_FATAL_FAILURE(cluster.form(1));
   SimulatedDevice& server = cluster.add("server");
