@@ -8,7 +8,6 @@
 #include "api/discovery/resources.h"
 #include "api/network/attachments.h"
 #include "api/ports.h"
-#include "apiserver/admission/reviewed_object.h"
 #include "apiserver/auth/rbac_defaults.h"
 #include "apiserver/extension/aggregation.h"
 #include "apiserver/pages.h"
@@ -283,11 +282,11 @@ void Bootstrap::written(Write& write, bool good) {
   --running_;
   failed_ = failed_ || !good;
   if (running_ > 0) return;
-  // A full store may refuse the definition, and a policy or a webhook any object. The server is
-  // ready without them, since it may be needed to start that webhook.
-  const bool is_usable = !steps_.empty() && std::ranges::all_of(steps_, [this](const Step& step) {
-    return step.name == api::kAttachmentCrdName || (step.is_refused && has_reviewers(parts_));
-  });
+  // A full store, a quota or a webhook may refuse any object. The server is ready without it, since
+  // it is needed to remove the cause.
+  const bool is_full = parts_.store.figures().nearly_full();
+  const bool is_usable =
+      !steps_.empty() && (is_full || std::ranges::all_of(steps_, &Step::is_refused));
   if (is_usable) parts_.pages.set_ready(true);
   const Duration pause = is_usable ? refusal_backoff_.next() : seconds(1);
   timer_->arm(parts_.clock.now() + (failed_ ? pause : Duration{}));

@@ -655,5 +655,22 @@ TEST(Start, MakesWhatEveryClusterHasOnce) {
   EXPECT_EQ(bench.store->version(), before);
 }
 
+// Otherwise the trial of a firmware update would fail, although the server works.
+TEST(Start, IsReadyAlthoughAnObjectIsRefused) {
+  Bench bench;
+  ASSERT_EQ(
+      bench
+          .merge("/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication",
+                 R"({"immutable":true})")
+          ->status,
+      200);
+  bench.server.reset();
+  bench.server = std::make_unique<ApiServer>(bench.machine.clock(), bench.machine.random(),
+                                             bench.machine.budget(), *bench.store, bench.options);
+  bench.server->start();
+  bench.settle();
+  EXPECT_TRUE(bench.server->ready());
+}
+
 }  // namespace
 }  // namespace coracle::apiserver
