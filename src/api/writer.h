@@ -37,6 +37,7 @@ class Writer final : port::Alarm {
   // For the component's other work: calls `reconcile` at once after a success, or after a back-off.
   void continue_after(const Result<>& outcome);
   void back_off();
+  void back_off(Duration max) { pause(backoff_.next(max)); }
 
   // `done` gets the answer before `reconcile` is called. Neither may destroy the Writer.
   void submit(Call call, AnswerCallback done = {});

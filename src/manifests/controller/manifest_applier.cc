@@ -138,10 +138,7 @@ void ManifestApplier::take_scan(ManifestScan scan) {
 void ManifestApplier::on_confirmed(const Result<>& outcome) {
   if (!outcome || servers().self.empty()) {
     has_failed_ = true;
-    end_pass();
-    if (is_pass_due_ || writer_.backoff_delay() <= kManifestRetryWithoutQuorum) return;
-    writer_.schedule_now();  // A pause never shortens the one before.
-    return writer_.pause(kManifestRetryWithoutQuorum);
+    return end_pass(kManifestRetryWithoutQuorum);
   }
   for (const auto& [name, file] : scan_.files) {
     if (!file.digest.empty()) steps_.push_back({Action::kRegister, name});
@@ -163,11 +160,11 @@ void ManifestApplier::run_steps() {
   end_pass();
 }
 
-void ManifestApplier::end_pass() {
+void ManifestApplier::end_pass(Duration back_off_max) {
   ASSERT(is_busy_ && steps_.empty());
   is_busy_ = false;
   if (has_failed_)
-    writer_.back_off();
+    writer_.back_off(back_off_max);
   else
     writer_.continue_after({});
   if (is_pass_due_) writer_.schedule_now();

@@ -43,6 +43,8 @@ class ManifestApplier final : port::FileEvents, port::Alarm {
   void stop();  // before the store is closed
 
  private:
+  static constexpr Duration kBackOffMax = minutes(5);
+
   enum class Action : uint8_t {
     kRegister,
     kPlan,
@@ -78,7 +80,7 @@ class ManifestApplier final : port::FileEvents, port::Alarm {
   void scan();
   void take_scan(ManifestScan scan);
   void run_steps();
-  void end_pass();
+  void end_pass(Duration back_off_max = kBackOffMax);
   // Each returns whether it has sent a request.
   bool run(const Step& step);
   bool register_file(const std::string& file);
@@ -118,7 +120,7 @@ class ManifestApplier final : port::FileEvents, port::Alarm {
   bool is_stopped_ = false;
   api::Writer writer_{context_.client,
                       context_.clock,
-                      {{milliseconds(100), minutes(5)}},
+                      {{milliseconds(100), kBackOffMax}},
                       {this, &ManifestApplier::begin_pass}};
   std::unique_ptr<port::Timer> scan_timer_;
   std::unique_ptr<port::JobQueue> job_queue_ =

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/search.h"
 #include "port/sim/world.h"
 #include "tests/unit/apiserver/memory_store.h"
 
@@ -335,6 +336,20 @@ TEST_F(ManifestApplierTest, WritesNothingWithoutAQuorumOrMembership) {
   objects.confirms_at_once = true;
   objects.servers[0].id = 3;
   EXPECT_EQ(run(minutes(1)), "");
+}
+
+TEST_F(ManifestApplierTest, TheTimeWithoutAQuorumDoesNotDelayLaterAttempts) {
+  objects.confirms_at_once = false;
+  save(yaml("a"));
+  for (int attempt = 0; attempt < 12; ++attempt) {
+    run(seconds(21));
+    objects.reader.complete(fail(Code::kUnavailable, "no quorum"));
+  }
+  objects.confirms_at_once = true;
+  refusals["apply a"] = fail(Code::kForbidden, "exceeded quota");
+  ASSERT_EQ(run(seconds(11)), "record, apply a, apply a");
+  refusals.clear();
+  EXPECT_TRUE(contains(run(minutes(2)), "apply a"));
 }
 
 TEST_F(ManifestApplierTest, AnImmutableObjectIsDeletedOnlyAfterADryRunOfItsReplacement) {
