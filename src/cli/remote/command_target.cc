@@ -13,18 +13,17 @@ namespace coracle::cli {
 
 namespace {
 
-// Loaded images alone do not make a machine a device.
-bool has_entries(port::Disk& disk, const std::string& directory) {
+bool has_entries(port::Disk& disk, const std::string& directory, std::string_view except = {}) {
   const Result<std::vector<std::string>> names = disk.list(directory);
   if (!names) return names.error().code != Code::kNotFound && ::geteuid() == 0;
-  return std::ranges::any_of(*names, [](const std::string& name) { return name != "images"; });
+  return std::ranges::any_of(*names, [except](const std::string& name) { return name != except; });
 }
 
 // Whether this user could work on a daemon of this machine. The run directory comes first, because
-// the data disk may hang.
-bool is_own_device(port::Disk& disk, const Config& config) {
+// the data disk may hang. Loaded images count only for the commands about images.
+bool is_own_device(port::Disk& disk, const Config& config, std::string_view verb) {
   return (::access(config.run_dir.c_str(), W_OK) == 0 && has_entries(disk, config.run_dir)) ||
-         has_entries(disk, config.data_dir);
+         has_entries(disk, config.data_dir, verb == "image" ? "" : "images");
 }
 
 // These also prepare a machine on which no daemon has run yet.
@@ -45,7 +44,7 @@ bool uses_user_kubeconfig(port::Disk& disk,
                           std::span<const std::string> words) {
   if (command == nullptr || !config.node.empty() || !config.context.empty()) return true;
   if (command->verb != "kubeconfig" && has_flag(words, "--server")) return true;
-  if (is_own_device(disk, config)) return false;
+  if (is_own_device(disk, config, command->verb)) return false;
   const bool names_device = is_given(config, "data-dir") || is_given(config, "run-dir") ||
                             is_given(config, "write-kubeconfig");
   const std::vector<std::string> files =
