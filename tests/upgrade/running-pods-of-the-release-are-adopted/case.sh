@@ -13,7 +13,7 @@ run() {  # run NAME SECONDS
 limit() { cat "/sys/fs/cgroup/memory/$1/memory.limit_in_bytes" 2> /dev/null || cat "/sys/fs/cgroup/$1/memory.max"; }  # limit GROUP
 run old 4711
 pid=$(host 6 pgrep -f '^sleep 4711')
-group=$CGROUP_PARENT-h6/burstable/pod$(ks 6 get pod old -o 'jsonpath={.metadata.uid}')
+group=$CGROUP_PARENT-h6/pod$(ks 6 get pod old -o 'jsonpath={.metadata.uid}')
 
 stop_daemon 6
 start_server 6
