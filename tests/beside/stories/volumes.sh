@@ -19,8 +19,13 @@ pod first "$(uses e)"
 
 pod second "$(uses f)"; pod third "nodeSelector: {kubernetes.io/hostname: gw1}, $(uses e)"
 
+# Upstream drops an object's Events after the first 25, so a new claim takes the place of this one.
+kn delete pvc d
+
 pod own 'nodeSelector: {kubernetes.io/hostname: gw1}, volumes: [{name: v, ephemeral: {volumeClaimTemplate: {metadata: {labels: {a: b}},
   spec: {storageClassName: plain, accessModes: [ReadWriteOnce], resources: {requests: {storage: 2Gi}}}}}}]'
+
+claim h 1Gi other 'volumeName: large'
 
 kn delete pod own
 

@@ -35,11 +35,12 @@ laptop image load - --name example.com/sent:1 --node h17 < "$WORK/demo.tar"
 contains "images" "$(laptop image ls --node h17)" example.com/sent:1
 laptop image rm example.com/sent:1 --node h17
 
-# As root, an image is loaded into the laptop's own store, and removed from there. For other commands the laptop is still no device.
+# As root, an image is loaded into the laptop's own store, where the other image commands then stay. For the rest it is still no device.
 # shellcheck disable=SC2016
 as_root=$(host 20 env KUBECONFIG=/run/home/.kube/config unshare -m sh -ec \
-  'mount -t tmpfs none /var/lib; /run/program image load "$1" --name example.com/local:1; /run/program status; /run/program image rm example.com/local:1' - "$WORK/demo.tar" 2>&1)
+  'mount -t tmpfs none /var/lib; /run/program image load "$1" --name example.com/local:1; /run/program status; /run/program image rm example.com/local:1 || true' - "$WORK/demo.tar" 2>&1)
 contains "a load as root" "$as_root" "give --node"
+contains "a removal as root" "$as_root" "rm needs the running server or agent"
 contains "the status after it" "$as_root" "server: h$follower"
 
 token=$(laptop token create --ttl 1h)
