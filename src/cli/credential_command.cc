@@ -7,6 +7,7 @@
 #include "cli/io/json_output.h"
 #include "cli/io/pause.h"
 #include "control/control.h"
+#include "update/cli/commands.h"
 
 namespace coracle::cli {
 
