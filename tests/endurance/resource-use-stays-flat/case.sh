@@ -27,6 +27,8 @@ sample_memory() {
   while awk '/^RssAnon/ {print host, "memory", $2}' "${files[@]}"; do sleep 1; done
 }
 
+discard_kept_data() { on 1 volume discard "$(on 1 volume kept | awk 'NR > 1 {print $1}')"; }
+
 k -n "$NS" create -f "$here/service.yaml" > /dev/null
 sample_memory >> "$WORK/samples" &
 sampler=$!
@@ -44,6 +46,8 @@ while [ $SECONDS -lt $end ]; do
     "${through[@]}" -n "$NS" rollout status daemonset/web --timeout=300s
     "${through[@]}" delete namespace "round-$round" --timeout=300s
   } > "$WORK/round.log" 2>&1 || fail "round $round: $(cat "$WORK/round.log")"
+  # A node keeps the files of a deleted claim for a day, which is longer than this case.
+  eventually 60 discard_kept_data
   sleep 3
   for n in $SERVERS $AGENTS; do sample "$n"; done >> "$WORK/samples"
   # The store holds the Events of an hour, so its size is flat only at a constant rate.
