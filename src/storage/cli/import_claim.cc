@@ -42,9 +42,9 @@ Result<> import_claim(VolumeApi& api,
   pause(api.machine(), {});  // Opening the input may have taken long; this updates the time.
   Replacement replacement(api, claim, config);
   TRY(replacement.prepare(config.target_node));
-  const std::string& target = replacement.node();
   Transfer transfer(api, claim);
   TRY(transfer.begin(replacement.wanted_transfer()));
+  const std::string& target = transfer.state().to;
   ApiStream stream(api);
   Result<> sent = transfer.wait_for_target();
   if (sent)

@@ -8,6 +8,7 @@
 #include "cli/io/pause.h"
 #include "cli/io/printable.h"
 #include "cli/io/progress_bar.h"
+#include "storage/api/replication.h"
 
 namespace coracle::cli {
 namespace {
@@ -34,6 +35,10 @@ Result<> Transfer::begin(api::VolumeTransfer wanted) {
                       " is under way; to cancel it, move the claim to ", other.from});
     const json::Node lock = volume_.root["metadata"]["annotations"][api::kVolumeLocked];
     if (lock && !other.needs_target()) return refused({"the volume is locked: ", lock.string()});
+    // A Pod or a backup may have moved a replicated claim to its other node meanwhile.
+    const std::optional<api::ReplicationRecord> replicas = api::replication_of(volume_.root);
+    if (replicas && !replicas->primary.empty() && wanted.source.empty())
+      wanted.from = wanted.to = replicas->primary;
     state_ = wanted;
     Result<> recorded = api_.record(volume_.root, state_);
     if (recorded || !api_.should_retry(attempt)) return recorded;

@@ -92,12 +92,12 @@ class ReplicatedVolume {
   void choose_primary() {
     const std::vector<VolumeUser> users = volume_users(now_.state, *volume_.ref);
     const api::VolumeTransfer transfer = api::transfer_of(volume_.node);
+    const std::string target = transfer.needs_target() ? transfer.to : "";
     const auto is_needed = [&](const api::Replica& replica) {
       const bool is_ready = is_node_ready(now_, replica.node);
       const bool is_stopping =
           record_.writer == replica.node && is_shutting_down(now_.state, replica.node);
-      const bool is_target = transfer.needs_target() && transfer.to == replica.node;
-      return (is_ready && (is_target || replica.report.is_requested)) ||
+      return (is_ready && (replica.node == target || replica.report.is_requested)) ||
              std::ranges::any_of(users, [&](const VolumeUser& user) {
                return user.node == replica.node &&
                       (is_ready || is_stopping || !user.is_terminating);
@@ -108,7 +108,8 @@ class ReplicatedVolume {
       return;
     record_.primary.clear();
     for (const api::Replica& replica : record_.replicas) {
-      if (record_.primary.empty() && replica.is_current && is_needed(replica))
+      if ((record_.primary.empty() || replica.node == target) && replica.is_current &&
+          is_needed(replica))
         record_.primary = replica.node;
     }
   }

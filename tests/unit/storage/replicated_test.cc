@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "api/conditions.h"
+#include "api/pod/volume_transfer.h"
 #include "base/bytes.h"
 #include "controllers/rows.h"
 #include "storage/api/replication.h"
@@ -192,6 +193,22 @@ TEST_F(ReplicatedTest, ThePrimaryMovesOnlyWhenItsPodIsGoneOrFenced) {
   put_node("b", "Unknown");
   settle();
   EXPECT_EQ(record().primary, "a");
+}
+
+TEST_F(ReplicatedTest, AFreeVolumeGoesToTheTargetOfAnImportBeforeAPod) {
+  make_replicas_on_a_and_b();
+  json::Tree tree;
+  api::write_transfer(tree.make_object(), {.kind = api::TransferKind::kReplace,
+                                           .phase = api::TransferPhase::kCopying,
+                                           .id = "01",
+                                           .from = "b",
+                                           .to = "b"});
+  api::Call call = api::replication_call(*volume(), record());
+  call.body = json::write(tree.root());
+  ASSERT_TRUE(cluster.apply(call));
+  put_pod("a");
+  settle();
+  EXPECT_EQ(record().primary, "b");
 }
 
 TEST_F(ReplicatedTest, AnOutdatedReplicaIsNeverPrimaryAndTheCurrentOneNeverReplaced) {
