@@ -13,27 +13,26 @@ Value zero_divisor_error(Op op) {
   return error(op == Op::kDivide ? "division by zero" : "modulus by zero");
 }
 
-// False if the result overflows. The caller has refused a division by zero.
+// False if the type has no such result.
 template <typename Integer>
 bool calculate(Op op, Integer a, Integer b, Integer& out) {
   if (op == Op::kAdd) return !__builtin_add_overflow(a, b, &out);
   if (op == Op::kSubtract) return !__builtin_sub_overflow(a, b, &out);
   if (op == Op::kMultiply) return !__builtin_mul_overflow(a, b, &out);
-  if (std::cmp_equal(a, INT64_MIN) && std::cmp_equal(b, -1)) return false;
+  if (b == 0 || (std::cmp_equal(a, INT64_MIN) && std::cmp_equal(b, -1))) return false;
   out = op == Op::kDivide ? a / b : a % b;
   return true;
 }
 
 Value of_integers(Op op, int64_t a, int64_t b, Type type) {
-  if (b == 0 && (op == Op::kDivide || op == Op::kRemainder)) return zero_divisor_error(op);
   if (int64_t out = 0; calculate(op, a, b, out)) return integer(out, type);
+  if (b == 0) return zero_divisor_error(op);
   return error(type == Type::kInt ? "integer overflow" : "duration overflow");
 }
 
 Value of_naturals(Op op, uint64_t a, uint64_t b) {
-  if (b == 0 && (op == Op::kDivide || op == Op::kRemainder)) return zero_divisor_error(op);
-  uint64_t out = 0;
-  return calculate(op, a, b, out) ? natural(out) : error("unsigned integer overflow");
+  if (uint64_t out = 0; calculate(op, a, b, out)) return natural(out);
+  return b == 0 ? zero_divisor_error(op) : error("unsigned integer overflow");
 }
 
 Value of_doubles(Op op, double a, double b) {

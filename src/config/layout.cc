@@ -153,6 +153,11 @@ Result<> check_family(const Cidr& pods, const Cidr& node, const Cidr& services) 
   return {};
 }
 
+Error lack_error(std::optional<Cidr> pods, std::optional<Cidr> services, std::string_view what) {
+  const char* option = !pods ? "cluster-cidr" : !services ? "service-cidr" : "node-cidr";
+  return fail(Code::kBadRequest, join({option, " lacks an ", what}));
+}
+
 // As upstream's: a /64 for each node, and no more Services than an allocator can look through.
 Result<> check_ip6(const Layout& layout) {
   const std::optional<Cidr>& pods = layout.cluster_cidr.six;
@@ -160,12 +165,8 @@ Result<> check_ip6(const Layout& layout) {
   const std::optional<Cidr>& services = layout.service_cidr.six;
   if (!pods && !node && !services) return {};
   if (!pods || !node || !services)
-    return fail(
-        Code::kBadRequest,
-        join({!pods       ? "cluster-cidr"
-              : !services ? "service-cidr"
-                          : "node-cidr",
-              " lacks an IPv6 network: add one after a comma, or remove IPv6 from all networks"}));
+    return lack_error(pods, services,
+                      "IPv6 network: add one after a comma, or remove IPv6 from all networks");
   if (pods->prefix > api::kNodePrefix6)
     return fail(Code::kBadRequest,
                 "cluster-cidr: the IPv6 network must be /64 or larger, because each node is "
@@ -183,12 +184,8 @@ Result<> check_ip4(const Layout& layout) {
   const std::optional<Cidr>& services = layout.service_cidr.four;
   if (!pods && !node && !services) return {};
   if (!pods || !node || !services)
-    return fail(
-        Code::kBadRequest,
-        join({!pods       ? "cluster-cidr"
-              : !services ? "service-cidr"
-                          : "node-cidr",
-              " lacks an IPv4 network: add one before a comma, or remove IPv4 from all networks"}));
+    return lack_error(pods, services,
+                      "IPv4 network: add one before a comma, or remove IPv4 from all networks");
   if (node->prefix > 29)
     return fail(Code::kBadRequest, "node-cidr: the network must be /29 or larger");
   return check_family(*pods, *node, *services);
