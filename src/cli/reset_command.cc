@@ -13,6 +13,7 @@
 #include "config/option_values.h"
 #include "control/control.h"
 #include "json/tree.h"
+#include "port/linux/disk.h"
 #include "port/linux/machine.h"
 #include "port/linux/service/pid_file_owner.h"
 

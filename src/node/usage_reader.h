@@ -2,6 +2,7 @@
 // Reads the CPU and memory usage of the node, and that of its containers from their control groups.
 #pragma once
 
+#include "node/api/record.h"
 #include "node/api/usage.h"
 #include "node/host/node_context.h"
 #include "node/pod/pod_table.h"

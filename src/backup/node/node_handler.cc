@@ -4,6 +4,7 @@
 #include "api/certificate_signers.h"
 #include "api/credential_records.h"
 #include "archive/ancestors.h"
+#include "backup/api/backup.h"
 #include "backup/api/claim_settings.h"
 #include "backup/api/mounts.h"
 #include "base/error_reason.h"

@@ -6,6 +6,7 @@
 #include "cli/remote/credential_plugin.h"
 #include "cluster/startup/admin_kubeconfig.h"
 #include "config/environment.h"
+#include "config/option_values.h"
 
 namespace coracle::cli {
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/limits.h"
 #include "cli/ui/api_relay.h"
 #include "cli/ui/page_files.h"
 #include "pki/digest.h"
