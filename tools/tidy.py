@@ -37,11 +37,14 @@ FALSE_REPORTS = [
     ("cplusplus.NewDelete", "src/controllers/summary.cc", "src/controllers/summary.cc"),
     ("cplusplus.NewDeleteLeaks", "src/apiserver/extension/outbound.cc", "src/apiserver/extension/outbound.cc"),
     ("cplusplus.NewDeleteLeaks", "src/storage/cli/volume_api.cc", "src/storage/cli/volume_api.cc"),
+    ("cplusplus.NewDeleteLeaks", "src/http/blocking_client.cc", "src/http/blocking_client.cc"),
     ("cplusplus.NewDeleteLeaks", "port/sim/disk.cc", "port/sim/disk.cc"),
     # When TRY returns from an initializer, it destroys the variable that was never constructed.
     ("core.UndefinedBinaryOperatorResult", "src/controllers/node_ttl.cc", "src/api/object.h"),
-    ("core.UndefinedBinaryOperatorResult", "src/cluster/join/server_join.cc", "src/base/result.h"),
-    ("core.UndefinedBinaryOperatorResult", "src/storage/handler/staging.cc", "src/base/result.h"),
+    ("core.UndefinedBinaryOperatorResult", "src/api/pod/image_policy.cc", "src/api/object.h"),
+    ("core.UndefinedBinaryOperatorResult", "*", "src/base/result.h"),
+    # It does not know that two empty vectors are equal.
+    ("core.NullDereference", "src/store/relation_index.cc", "src/store/relation_index.cc"),
 ]
 
 
