@@ -42,9 +42,8 @@ struct ServedVersion {
 };
 
 struct ServerOptions {
-  std::string token_key_pem;  // signs and verifies service-account tokens
-  std::string ca_pem;         // what kube-root-ca.crt tells Pods
-  std::string cluster_name = "coracle";
+  std::string token_key_pem;                  // signs and verifies service-account tokens
+  std::string ca_pem;                         // what kube-root-ca.crt tells Pods
   std::string service_cidr = "10.43.0.0/16";  // or of two families: "10.43.0.0/16,fd43::/112"
   std::string pod_cidr = "10.42.0.0/16";      // likewise
   std::string cluster_dns = "10.43.0.10";  // of Service kube-system/kube-dns; empty: there is none

@@ -103,11 +103,6 @@ std::optional<Ip4> parse_ip4(std::string_view text) {
   return Ip4{value};
 }
 
-std::optional<Cidr4> parse_cidr4(std::string_view text) {
-  const std::optional<Cidr> either = parse_cidr(text);
-  return either ? either->cidr4() : std::nullopt;
-}
-
 std::optional<Ip4> Ip::ip4() const {
   constexpr Ip kAny;
   if (!std::equal(bytes_.begin(), bytes_.begin() + kMapped, kAny.bytes_.begin()))

@@ -34,7 +34,6 @@ struct Cidr4 {
 };
 
 std::optional<Ip4> parse_ip4(std::string_view text);  // dotted quad, no leading zeros
-std::optional<Cidr4> parse_cidr4(std::string_view text);
 
 // Sixteen bytes in the order of the network. IPv4 lies in them as RFC 4291 maps it (2.5.5.2); as a
 // text, such an address is written as IPv4 only, so that one address has one name.

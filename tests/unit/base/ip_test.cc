@@ -11,8 +11,8 @@ TEST(Ip, ParsesOnlyPlainDottedQuads) {
   EXPECT_FALSE(parse_ip4("10.42.0.05"));
   EXPECT_FALSE(parse_ip4("10.42.0"));
   EXPECT_FALSE(parse_ip4("10.42.0.256"));
-  EXPECT_TRUE(parse_cidr4("10.42.0.0/16")->contains(*parse_ip4("10.42.255.1")));
-  EXPECT_FALSE(parse_cidr4("10.42.0.0/33"));
+  EXPECT_TRUE(parse_cidr("10.42.0.0/16")->cidr4()->contains(*parse_ip4("10.42.255.1")));
+  EXPECT_FALSE(parse_cidr("10.42.0.0/33"));
 }
 
 std::string again(const char* text) {
@@ -73,7 +73,7 @@ TEST(Cidr, HoldsOnlyItsOwnFamily) {
   EXPECT_FALSE(parse_cidr("::/0")->contains(*parse_ip("10.0.0.1")));
   EXPECT_FALSE(parse_cidr("0.0.0.0/0")->contains(*parse_ip("fd42::1")));
   EXPECT_FALSE(parse_cidr("fd42::/129"));
-  EXPECT_FALSE(parse_cidr4("fd42::/16"));
+  EXPECT_FALSE(parse_cidr("fd42::/16")->cidr4());
 }
 
 TEST(Networks, HoldAddressesOfTheirFamilies) {

@@ -23,7 +23,7 @@ struct SmallLink final : port::Links {
   Result<std::vector<Cidr>> routes_via_gateways() override { return std::vector<Cidr>(); }
   Result<> remove_route(const Cidr&) override { return {}; }
   Result<std::vector<port::HostAddress>> addresses() override {
-    return std::vector<port::HostAddress>{{"eth0", *parse_cidr4("10.0.0.2/30")}};
+    return std::vector<port::HostAddress>{{"eth0", *parse_cidr("10.0.0.2/30")->cidr4()}};
   }
 };
 

@@ -76,7 +76,7 @@ class FamilyTest : public HostTest, public ::testing::WithParamInterface<int> {
  protected:
   static bool six() { return GetParam() == 6; }
   static Cidr cidr(std::string_view text) {
-    const Cidr4 four = *parse_cidr4(text);
+    const Cidr4 four = *parse_cidr(text)->cidr4();
     const uint32_t value = four.address.value;
     if (!six()) return four;
     if (value == 0) return {Ip(Ip::Bytes{}), 0};
@@ -95,7 +95,7 @@ class FamilyTest : public HostTest, public ::testing::WithParamInterface<int> {
     while (!command.empty()) {
       const size_t end = command.find_first_not_of("0123456789./");
       const std::string_view word = command.substr(0, std::max<size_t>(end, 1));
-      if (parse_cidr4(word))
+      if (parse_cidr(word))
         out += cidr(word).text();
       else
         out += parse_ip4(word) ? ip(word).text() : std::string(word);
