@@ -42,7 +42,10 @@ FALSE_REPORTS = [
     # When TRY returns from an initializer, it destroys the variable that was never constructed.
     ("core.UndefinedBinaryOperatorResult", "src/controllers/node_ttl.cc", "src/api/object.h"),
     ("core.UndefinedBinaryOperatorResult", "src/api/pod/image_policy.cc", "src/api/object.h"),
-    ("core.UndefinedBinaryOperatorResult", "*", "src/base/result.h"),
+    ("core.UndefinedBinaryOperatorResult", "src/backup/controller/state_backup.cc", "src/base/result.h"),
+    ("core.UndefinedBinaryOperatorResult", "src/cluster/join/server_join.cc", "src/base/result.h"),
+    ("core.UndefinedBinaryOperatorResult", "src/storage/handler/kept_copy.cc", "src/base/result.h"),
+    ("core.UndefinedBinaryOperatorResult", "src/storage/handler/staging.cc", "src/base/result.h"),
     # It does not know that two empty vectors are equal.
     ("core.NullDereference", "src/store/relation_index.cc", "src/store/relation_index.cc"),
 ]
