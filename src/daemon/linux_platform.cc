@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "daemon/node_side.h"
 #include "http/server.h"
+#include "port/linux/free_space.h"
 
 namespace coracle::daemon {
 
@@ -50,6 +51,12 @@ Result<> LinuxPlatform::watch(PlatformEvents& events) {
   events_ = &events;
   machine_.watch_signals(*this);
   return machine_.watch_links(*this);
+}
+
+void LinuxPlatform::discard_free_space(const std::string& directory, Callback<Result<>> done) {
+  const auto discard = [directory] { return port_linux::discard_free_space(directory); };
+  queue(port::QueueName::kBackups)
+      .submit(port::make_job(port::IfCancelled::kRun, discard, std::move(done)));
 }
 
 void LinuxPlatform::announce_ready() {

@@ -9,7 +9,6 @@
 #include "control/runtime_version.h"
 #include "daemon/commands/command_processes.h"
 #include "daemon/platform.h"
-#include "port/linux/free_space.h"
 #include "port/linux/freezer.h"
 #include "port/linux/machine.h"
 #include "port/linux/netlink/isolated_network.h"
@@ -26,9 +25,7 @@ class LinuxPlatform final : public Platform, port_linux::SignalEvents, port_linu
 
   budget::Budget& budget() override { return machine_.budget(); }
   port::DatagramNetwork& datagrams() override { return machine_.datagrams(); }
-  Result<> discard_free_space(const std::string& directory) override {
-    return port_linux::discard_free_space(directory);
-  }
+  void discard_free_space(const std::string& directory, Callback<Result<>> done) override;
   port::FileWatcher& files() override { return machine_.files(); }
   port::Freezer& freezer() override { return port_linux::cgroup_freezer(); }
   port::FrameNetwork& frames() override { return machine_.frames(); }

@@ -44,9 +44,8 @@ class Platform : public cluster::Host {
   virtual port::FrameNetwork& frames() = 0;
   virtual port::HostNetwork& host_network() = 0;
   virtual port::Redirect& redirect() = 0;
-  virtual Result<> discard_free_space(const std::string&) {
-    return {};
-  }  // of that directory's disk
+  // Of that directory's disk. It runs in the background, because a card may need minutes.
+  virtual void discard_free_space(const std::string&, Callback<Result<>>) {}
   virtual streams::CommandRunner* commands() { return nullptr; }
   // A rehearsal has a loopback interface of its own. This listens on the host's as well.
   virtual Result<> listen_on_host(http::Server&, const port::Endpoint&) { return {}; }

@@ -83,13 +83,15 @@ Result<Input> AgentDaemon::finish_enrollment() {
   if (!erased)
     LOG(kError, "daemon: cannot erase the former server's keys",
         kv("error", erased.error().message));
-  else if (*erased && platform.discard_free_space(state_.config.data_dir))
-    LOG(kInfo, "daemon: the signing keys of the former server were erased");
   else if (*erased)
-    LOG(kWarn,
-        "daemon: the signing keys of the former server were erased, but the disk cannot discard "
-        "its free "
-        "blocks, which may hold copies; rotate the CA");
+    platform.discard_free_space(state_.config.data_dir, [](const Result<>& discarded) {
+      if (discarded)
+        LOG(kInfo, "daemon: the signing keys of the former server were erased");
+      else
+        LOG(kWarn,
+            "daemon: the signing keys of the former server were erased, but the disk cannot "
+            "discard its free blocks, which may hold copies; rotate the CA");
+    });
   return use_identity(enrollment_->identity(), enrollment_->saved_ca_bundle());
 }
 
