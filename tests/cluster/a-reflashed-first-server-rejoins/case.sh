@@ -58,6 +58,6 @@ refuses "is the name of a server" host 6 timeout 60 "$CORACLE" agent $(common_op
 eventually 20 on 7 member remove h6
 start_agent 6 --join "$(address 7)" --token $token
 is_agent() { status | grep "^node: Ready"; }
-eventually 20 is_agent
+eventually 70 is_agent  # The name is free once the Node is NotReady, which takes a minute for one that has just registered.
 equal "servers" "$(ks 7 get nodes -l node-role.kubernetes.io/control-plane -o name | xargs)" "node/h7 node/h8"
 equal "the CA's key" "$(cd "$WORK/h6/data" && find . -name ca.key)" ""
