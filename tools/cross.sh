@@ -63,7 +63,8 @@ run_tests() {
   if [ "$1" = --sample ]; then runner=tools/unit_sample.sh; else ninja -C "$build" "${targets[@]}"; fi
   # The emulator knows neither seccomp nor netfilter's netlink, and what crun starts would have to run without it.
   export NOT_EMULATED='SandboxTest.*:CommandTest.*:TreeWithoutOpenat2.*:LinkWatchTest.*:Of/PacketFilterTest.*:Of/LoopbackTest.*'
-  NOT_EMULATED+=':Of/TwoNodesTest.*:Of/ConntrackTest.*:KernelCheck.FindsWhatThisMachineNeeds:KernelCheck.NamesTheSymbolOfAnUnknownExpression'
+  NOT_EMULATED+=':Of/TwoNodesTest.*:Of/ConntrackTest.*:Of/ForwardingTest.*'
+  NOT_EMULATED+=':KernelCheck.FindsWhatThisMachineNeeds:KernelCheck.NamesTheSymbolOfAnUnknownExpression'
   exec $runner "$build" $emulator -L "$sysroot"
 }
 

@@ -10,7 +10,7 @@ libmnl-dev libnftnl-dev libnghttp2-dev zlib1g-dev libzstd-dev libgtest-dev pytho
 # Without root nothing can be installed, and `make run` starts no Pods: what builds the program is enough.
 if [ "$(id -u)" = 0 ] || [ "${1:-}" = --tests ]; then
   packages="$packages lld-16 crun busybox-static iproute2 nftables procps strace openssl tzdata bsdutils e2fsprogs fakeroot squashfs-tools
-clang-14 clang-format-14 clang-tidy-14 libclang-rt-14-dev libssl-dev shellcheck flake8 mypy git init-system-helpers xz-utils"
+clang-14 clang-format-14 clang-tidy-14 clang-tidy-22 libclang-rt-14-dev libclang-rt-22-dev libssl-dev shellcheck flake8 mypy git init-system-helpers xz-utils"
 fi
 if [ "${1:-}" = --tests ]; then
   packages="$packages python3-grpcio python3-protobuf python3-yaml zsh fish mandoc groff-base musl-tools"

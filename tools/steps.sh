@@ -45,11 +45,13 @@ build_or_exit() {  # build_or_exit COMMAND...
 }
 
 close_steps() {
+  echo
+  (cd "$results" && grep . -- *.time | sed 's/\.time:/ took /')
   if [ "$report_failed" != 0 ]; then  # Once more for those who see only the end: what failed, with its last lines.
     echo
     awk 'function flush(  i) { for (i = count > 8 ? count - 8 : 0; i < count; i++) print lines[i]; count = 0 }
          /FAILED/ { flush(); print FILENAME ": " $0; failure = 1; next }
-         failure && /^    / { lines[count++] = substr($0, 1, 200); next }
+         failure && /^    / { lines[count++] = substr($0, 1, 600); next }
          { flush(); failure = 0 }
          END { flush() }' "$results"/*.log
   fi

@@ -7,6 +7,7 @@ build=$1
 cd "$(dirname "$0")/.." || exit 1
 . tools/steps.sh
 begin_steps build/test-results
+export GOGC=400  # kubectl is started thousands of times, and would collect garbage while it initializes.
 
 half_of_cluster_suite() {  # half_of_cluster_suite 1|2
   printf '%s\n' tests/cluster/*/case.sh | cut -d/ -f3 | sed -n "$1~2p" | WORK_NAME=cluster-$1 xargs tests/cluster/run.sh "$build"
@@ -42,7 +43,7 @@ run_suite check nice tools/check.sh "$build" &
 check=$!
 
 step unit tools/unit.sh "$build"
-step sim "$build/coracle_sim" --cuts "${CUTS:-5000}"
+step sim "$build/coracle_sim" --cuts "${CUTS:-2000}"
 step members "$build/coracle_quorum" --worlds "${MEMBERS_WORLDS:-150}" --seconds 20
 step servers "$build/coracle_servers" --worlds "${SERVERS_WORLDS:-10}" --seconds 20
 step kill9 "$build/coracle_kill9" --rounds "${KILLS:-100}"

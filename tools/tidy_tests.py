@@ -44,7 +44,7 @@ def concatenate(path: str, files: list[str]) -> list[str]:
 def tidy(name: str, files: list[str], header_filter: str) -> list[str]:
     path = os.path.abspath(f"{FOLDER}/{name}.cc")
     origins = concatenate(path, files)
-    run = subprocess.run(["clang-tidy-14", "--quiet", "--checks=-clang-analyzer-*,-readability-function-size",
+    run = subprocess.run(["clang-tidy-22", "--quiet", "--checks=-clang-analyzer-*,-readability-function-size",
                           f"--header-filter={header_filter}", path, "--", *FLAGS], capture_output=True, text=True, check=False)
     if "[clang-diagnostic-error]" in run.stdout and len(files) > 1:  # Their names may clash, which is no finding.
         half = len(files) // 2

@@ -72,23 +72,25 @@ processes() { pgrep -f "$1" || [ $? = 1 ]; }
 
 # A wait ends only to turn a hang into a failure. SECONDS is ample for an idle machine, and a busy one gets much more.
 deadline() { echo $((SECONDS + (4 * $1 > ${SHORTEST_WAIT:-60} ? 4 * $1 : ${SHORTEST_WAIT:-60}))); }  # deadline SECONDS
+# The pauses between attempts grow, because each start of kubectl takes a tenth of a second of CPU time.
+pause_after() { sleep "0.$(($1 < 9 ? $1 : 9))"; }  # pause_after ATTEMPTS
 # eventually SECONDS COMMAND...: tries until it succeeds
 eventually() {
-  local until; until=$(deadline "$1"); shift
+  local until attempts_made=0; until=$(deadline "$1"); shift
   until "$@" > /dev/null 2>&1; do
     [ $SECONDS -lt "$until" ] || fail "did not come true: $*"
-    sleep 0.1
+    pause_after $((++attempts_made))
   done
 }
 # eventually_equal SECONDS EXPECTED COMMAND...: tries until it succeeds and prints EXPECTED
 eventually_equal() {
-  local until expected=$2 out status; until=$(deadline "$1"); shift 2
+  local until expected=$2 out status attempts_made=0; until=$(deadline "$1"); shift 2
   while :; do
     status=0
     out=$("$@" 2>/dev/null) || status=$?
     [ $status = 0 ] && [ "$out" = "$expected" ] && return 0
     [ $SECONDS -lt "$until" ] || fail "stayed '$out' with status $status, expected '$expected': $*"
-    sleep 0.1
+    pause_after $((++attempts_made))
   done
 }
 # timed WHAT MILLISECONDS LIMIT: the limit must hold on a busy machine, so it finds only stalls. Exact times belong in the simulator.

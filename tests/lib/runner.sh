@@ -5,6 +5,8 @@
 TOP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 RUNNER=("$0" "$@")
 export TOP PYTHONDONTWRITEBYTECODE=1
+# A version manager's wrapper takes several times as long to start as Python itself.
+[[ $(command -v python3) != */shims/* ]] || PATH=$(python3 -c 'import os, sys; print(os.path.dirname(sys.executable))'):$PATH
 . "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 

@@ -39,10 +39,13 @@ touch "$ci/tests/growth/always_by_number.txt"
 printf '%s\n' 'a status [ $CASES = good ]' 'b status [ $CASES = good ]' > "$ci/tests/suites.txt"
 run_ci() {  # run_ci ROW...: of slice.txt
   printf '%s\n' "$@" > "$ci/tests/slice.txt"
-  SEED=1 PATH=$ci/bin:$PATH "$ci/.ci/run" 2> /dev/null
+  SEED=${CI_SEED:-1} PATH=$ci/bin:$PATH "$ci/.ci/run" 2> /dev/null
 }
-expect "9 0 0" "CI with a slice that passes" run_ci 'a 90 good' 'b 90 good'
-expect "8 1 0" "CI with a slice that fails" run_ci 'a 90 good' 'b 90 bad'
-expect "8 0 0" "CI with a case that does not fit" run_ci 'a 90 good' 'b 181 bad'
-expect "7 1 0" "CI with an empty slice" run_ci 'a - too long'
-expect "7 1 0" "CI with a slice of an unknown suite" run_ci 'c 90 good'
+expect "7 0 0" "CI with a slice that passes" run_ci 'a 90 good' 'b 90 good'
+expect "6 1 0" "CI with a slice that fails" run_ci 'a 90 good' 'b 90 bad'
+expect "6 0 0" "CI with a case that does not fit" run_ci 'a 90 good' 'b 181 bad'
+expect "5 1 0" "CI with an empty slice" run_ci 'a - too long'
+expect "5 1 0" "CI with a slice of an unknown suite" run_ci 'c 90 good'
+printf '#!/bin/sh\necho "0 passed, 1 failed"; false\n' | tee "$ci/tools/cross.sh" > "$ci/tools/sanitize.sh"
+SAYS="== sanitize" expect "5 1 0" "CI with a failure under the sanitizers" run_ci 'a 90 good'
+CI_SEED=2 SAYS="== armhf-unit" expect "5 1 0" "CI with a failure on ARM" run_ci 'a 90 good'

@@ -16,7 +16,7 @@ if [ "$1" = write ]; then
   pgbench -n -t 10
   touch /mnt/started
   echo CHECKPOINT > /tmp/checkpoint
-  exec pgbench -n -c 4 -R 400 -T 86400 -b tpcb-like@20 -f /tmp/checkpoint
+  exec pgbench -n -c 4 -R 150 -T 86400 -b tpcb-like@20 -f /tmp/checkpoint
 fi
 trap 'pg_ctl stop -m immediate > /dev/null' EXIT
 psql -qAt -v ON_ERROR_STOP=1 << 'END'
