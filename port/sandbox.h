@@ -136,6 +136,8 @@ class Sandbox {
                                                   CommandEvents& events) = 0;
   // TCP within the sandbox's network namespace.
   virtual std::unique_ptr<Stream> connect(const Endpoint& to, StreamEvents& events) = 0;
+  // The Pod is being deleted, with this grace period. A shim that hangs beyond it is killed.
+  virtual void expect_end(Duration /*grace*/) {}
   virtual void end() = 0;  // kill all containers, forget them, end the shim
 };
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/adoption.h"
 
-#include <algorithm>
-
 #include "api/quarantine/quarantine.h"
 #include "network/api/links.h"
 #include "node/api/static_manifests.h"

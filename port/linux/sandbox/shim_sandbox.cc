@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "port/linux/sandbox/shim_sandbox.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
+#include <linux/sockios.h>
 #include <signal.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include "base/bytes.h"
+#include "base/log.h"
 #include "port/linux/clock.h"
 #include "port/linux/disk.h"
 #include "port/linux/local_socket.h"
@@ -20,6 +24,7 @@ namespace {
 
 constexpr Duration kTryAgain = milliseconds(100);
 constexpr Duration kEndsWithin = seconds(10);
+constexpr Duration kReadsWithin = seconds(30);  // A slow card can block it in a write to a log.
 constexpr size_t kTriesMax = 300;
 constexpr const char* kLeftoverFiles[] = {"shim", "shim.sock"};
 constexpr const char* kLeftoverTrees[] = {"c", "crun", "kept"};
@@ -56,6 +61,12 @@ port::ContainerRecord container_record(const std::vector<std::string_view>& fiel
   record.finished = {static_cast<int64_t>(number(field, 7))};
   record.message = field.size() > 8 ? field[8] : "";
   return record;
+}
+
+bool has_unread_bytes(LoopStream& stream) {
+  int fd = -1, bytes = 0;
+  return uv_fileno(&stream.core().handle, &fd) == 0 && ::ioctl(fd, SIOCOUTQ, &bytes) == 0 &&
+         bytes > 0;
 }
 
 }  // namespace
@@ -186,22 +197,37 @@ void ShimSandbox::end_input(const std::string& id) {
   send(fields({"eof", id}));
 }
 
+void ShimSandbox::expect_end(Duration grace) {
+  const Mono grace_end = owner_.loop().now() + grace;
+  if (grace_end_ && *grace_end_ <= grace_end) return;
+  grace_end_ = grace_end;
+  if (!ending_) arm_deadline();
+}
+
 void ShimSandbox::end() {
   ending_ = true;
   starts_.clear();
   send(fields({"end"}));
-  end_deadline_ = LoopClock(owner_.loop()).timer(*this);
-  end_deadline_->arm(owner_.loop().now() + kEndsWithin);
 }
 
-// A shim that does not end is killed, and the sweep then does its work.
+void ShimSandbox::arm_deadline() {
+  if (deadline_ == nullptr) deadline_ = LoopClock(owner_.loop()).timer(*this);
+  const Mono now = owner_.loop().now();
+  deadline_->arm(ending_ ? now + kEndsWithin : std::max(now, *grace_end_) + kReadsWithin);
+}
+
+// A shim that still reads is spared: its container may hang in the kernel, and still write.
 void ShimSandbox::on_alarm(port::Timer& timer) {
   if (&timer == retry_.get()) return connect();
-  if (const Result<int64_t> shim = living_shim())
-    static_cast<void>(owner_.processes().signal(*shim, SIGKILL));
+  if (!ending_ && is_connected() && !has_unread_bytes(static_cast<LoopStream&>(*stream_))) return;
+  const Result<int64_t> shim = living_shim();
+  if (!shim) return;
+  LOG(kWarn, "node: killing a shim that does not respond", kv("directory", directory_));
+  static_cast<void>(owner_.processes().signal(*shim, SIGKILL));
 }
 
 void ShimSandbox::send(const std::string& record) {
+  if (ending_ || grace_end_) arm_deadline();
   if (stream_ == nullptr) return;  // lost: on_lost is under way
   std::string sized;
   put_u32(sized, static_cast<uint32_t>(record.size()));
@@ -275,7 +301,10 @@ void ShimSandbox::obey(std::string_view record) {
 // Once connected, the shim may have cut us off because we did not read: its state is told again on
 // connect. Before, it may be this process that lacks something, such as a descriptor.
 void ShimSandbox::on_closed(std::string_view why) {
-  if (phase_ == Phase::kConnected && !ending_) return connect();
+  if (phase_ == Phase::kConnected) {
+    connect();
+    return ending_ ? end() : void();
+  }
   const Result<int64_t> shim = living_shim();
   const bool may_live = shim || shim.error().code != Code::kNotFound;
   if (may_live && !ending_ && why_lost_.empty() && ++tries_ < kTriesMax) {
@@ -305,9 +334,6 @@ void ShimSandbox::give_up(std::string why) {
   stream_.reset();
   starts_.clear();
   phase_ = Phase::kSweeping;
-  const std::shared_ptr<bool> destroyed = destroyed_;
-  report_leftovers();
-  if (*destroyed) return;
   RealDisk disk;
   const auto left = disk.list(directory_ + "/c");
   if (!left || left->empty() || !owner_.find_programs()) return finish();
@@ -316,15 +342,6 @@ void ShimSandbox::give_up(std::string why) {
   auto sweeping = owner_.processes().spawn(sweep, *this);
   if (!sweeping) return finish();
   process_ = std::move(*sweeping);
-}
-
-void ShimSandbox::report_leftovers() {
-  RealDisk disk;
-  const auto ids = disk.list(directory_ + "/c");
-  if (!ids) return;
-  for (const std::string& id : *ids) {
-    if (!report_leftover(id)) return;
-  }
 }
 
 // A container that ended before its shim has an exit record; one that runs on without it is killed:
@@ -359,10 +376,13 @@ bool ShimSandbox::report_leftover(const std::string& id) {
   return !*destroyed;
 }
 
-// The last thing a sandbox does: the listener may destroy it.
+// The last thing a sandbox does: the listener may destroy it. The containers' ends are reported
+// together with the loss, or the listener would start them again in this sandbox.
 void ShimSandbox::finish() {
   phase_ = Phase::kOver;
   RealDisk disk;
+  const auto report = [this](const std::string& id) { return report_leftover(id); };
+  if (auto ids = disk.list(directory_ + "/c"); ids && !std::ranges::all_of(*ids, report)) return;
   for (const char* name : kLeftoverFiles)
     static_cast<void>(disk.remove(join({directory_, "/", name})));
   for (const char* name : kLeftoverTrees)

@@ -37,6 +37,7 @@ class ShimSandbox : public port::Sandbox,
                                                 port::CommandEvents& events) override;
   std::unique_ptr<port::Stream> connect(const port::Endpoint& to,
                                         port::StreamEvents& events) override;
+  void expect_end(Duration grace) override;
   void end() override;
 
   // For its taps.
@@ -53,6 +54,7 @@ class ShimSandbox : public port::Sandbox,
   void on_exit(int code, int signal) override;  // of the shim, or of the sweeping one
   void on_alarm(port::Timer& timer) override;
   void run_deferred() override;
+  void arm_deadline();
   Result<int64_t> living_shim();  // kNotFound: it is dead
   std::optional<std::string> next_record();
   void obey(std::string_view record);
@@ -62,7 +64,6 @@ class ShimSandbox : public port::Sandbox,
   void refuse_start(const std::string& id, std::string message);
   void give_up(std::string why);
   void finish();
-  void report_leftovers();
   bool report_leftover(const std::string& id);  // false when the sandbox was destroyed meanwhile
 
   ShimSandboxes& owner_;
@@ -72,7 +73,8 @@ class ShimSandbox : public port::Sandbox,
   std::unique_ptr<port::Stream> stream_;
   std::unique_ptr<port::Process> process_;
   std::unique_ptr<port::Timer> retry_;
-  std::unique_ptr<port::Timer> end_deadline_;
+  std::unique_ptr<port::Timer> deadline_;  // counts from the last request
+  std::optional<Mono> grace_end_;
   size_t tries_ = 0;  // to connect, since it answered last
   std::string received_;
   std::string why_lost_;

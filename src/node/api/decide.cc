@@ -63,10 +63,6 @@ class Decider {
   bool stop_containers();
   void restart_all();
   void ended();
-  // Others may declare a pod over, too: upstream tears it down (pod_workers.go).
-  bool must_stop() const {
-    return record_.failed || record_.gone || is_deleting(pod_) || api::has_ended(pod_);
-  }
   bool past_deadline();
   bool init_phase();
   void start_ephemeral();
@@ -94,7 +90,7 @@ class Decider {
 // --- Phases
 
 void Decider::fresh() {
-  if (must_stop()) return move(Phase::kEnded);
+  if (must_stop(pod_, record_)) return move(Phase::kEnded);
   if (record_.shutdown_by) return;
   const std::string what = unsupported_feature(pod_);
   if (!what.empty()) {
@@ -108,11 +104,11 @@ void Decider::fresh() {
 }
 
 void Decider::setting_up() {
-  if (must_stop()) move(Phase::kStopping);
+  if (must_stop(pod_, record_)) move(Phase::kStopping);
 }
 
 void Decider::running() {
-  if (must_stop()) return move(Phase::kStopping);
+  if (must_stop(pod_, record_)) return move(Phase::kStopping);
   if (record_.shutdown_by) return shutting_down();
   if (past_deadline()) return;
   if (record_.restarts_all) return restart_all();
@@ -273,8 +269,8 @@ void Decider::consider_stop(size_t index) {
 }
 
 Mono own_stop_deadline(json::Node pod, const PodRecord& record, size_t container, Mono told) {
-  const Duration grace = seconds(std::min<int64_t>(grace_seconds(pod), 1 << 30));
-  if (record.gone) return told + (is_deleting(pod) ? std::min(grace, kGraceMin) : kGraceMin);
+  const Duration grace = grace_period(pod, record);
+  if (record.gone) return told + grace;
   // Hard thresholds leave no time (upstream hardEvictionGracePeriod; a second is the least there
   // is).
   if (record.reason == "Evicted") return told + seconds(1);
@@ -291,6 +287,17 @@ Mono own_stop_deadline(json::Node pod, const PodRecord& record, size_t container
 
 Decision decide(json::Node pod, const PodRecord& record, Mono now) {
   return Decider(pod, record, now).run();
+}
+
+// Others may declare a pod over, too: upstream tears it down (pod_workers.go).
+bool must_stop(json::Node pod, const PodRecord& record) {
+  return record.failed || record.gone || is_deleting(pod) || api::has_ended(pod);
+}
+
+Duration grace_period(json::Node pod, const PodRecord& record) {
+  const Duration grace = seconds(grace_seconds(pod));
+  if (!record.gone) return grace;
+  return is_deleting(pod) ? std::min(grace, kGraceMin) : kGraceMin;
 }
 
 Mono stop_deadline(json::Node pod, const PodRecord& record, size_t container, Mono told) {

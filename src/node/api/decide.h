@@ -49,6 +49,8 @@ inline constexpr Duration kBackOffForgottenAfter = minutes(10);
 
 Decision decide(json::Node pod, const PodRecord& record, Mono now);
 
+bool must_stop(json::Node pod, const PodRecord& record);
+Duration grace_period(json::Node pod, const PodRecord& record);  // short after a forced deletion
 // When a container that was told to stop has had its time.
 Mono stop_deadline(json::Node pod, const PodRecord& record, size_t container, Mono told);
 // Whether a terminated container will be started again under the pod's rules.

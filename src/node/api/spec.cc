@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/api/spec.h"
 
+#include <algorithm>
+
 #include "api/pod/pod_amounts.h"
 #include "api/quantity.h"
 #include "base/bytes.h"
@@ -92,9 +94,10 @@ bool is_critical_pod(json::Node pod) {
 
 int64_t grace_seconds(json::Node pod) {
   const int64_t of_spec = pod["spec"]["terminationGracePeriodSeconds"].integer(30);
-  if (!is_deleting(pod)) return of_spec < 0 ? 1 : of_spec;
-  const int64_t of_deletion = pod["metadata"]["deletionGracePeriodSeconds"].integer(of_spec);
-  return of_deletion < 1 ? 1 : of_deletion;
+  constexpr int64_t kMax = 1 << 30;  // A deadline stays within the range of the clock.
+  if (!is_deleting(pod)) return of_spec < 0 ? 1 : std::min(of_spec, kMax);
+  return std::clamp<int64_t>(pod["metadata"]["deletionGracePeriodSeconds"].integer(of_spec), 1,
+                             kMax);
 }
 
 std::string pod_label(json::Node pod) {

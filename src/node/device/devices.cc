@@ -7,7 +7,6 @@
 #include "api/device/kinds.h"
 #include "api/quantity.h"
 #include "api/skim.h"
-#include "base/bytes.h"
 #include "base/log.h"
 
 namespace coracle::node {

@@ -7,7 +7,6 @@
 #include "api/pod/image_name.h"
 #include "base/bytes.h"
 #include "image/api/stop_signal.h"
-#include "node/api/restart_rules.h"
 #include "node/api/status.h"
 #include "node/device/devices.h"
 #include "node/logs/log_buffers.h"

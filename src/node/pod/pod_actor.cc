@@ -11,7 +11,6 @@
 #include "base/log_problems.h"
 #include "node/api/restart_rules.h"
 #include "node/api/static_manifests.h"
-#include "node/api/status.h"
 #include "node/api/sysctls.h"
 #include "node/device/devices.h"
 
@@ -210,6 +209,7 @@ void PodActor::take_inputs(json::Node pod) {
 // What is expensive waits for a step, so that many sandboxes cannot fill one turn.
 void PodActor::advance_sandbox(json::Node pod) {
   if (!sandbox_.exists()) interfaces_.detach();
+  if (must_stop(pod, record_)) sandbox_.expect_end(grace_period(pod, record_));
   if (sandbox_.is_recorded()) create_sandbox(pod);
   if (sandbox_.is_created() && record_.phase == Phase::kSettingUp) connect_sandbox(pod);
   if (interfaces_.is_attaching() && record_.phase == Phase::kSettingUp) await_interfaces();

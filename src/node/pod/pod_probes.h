@@ -31,7 +31,6 @@ class PodProbes final : ProbeListener {
   void on_probe_warning(size_t container, ProbeType type, std::string_view why) override;
 
   PodContext& context_;
-  NodeContext& node_ = context_.node;
   PodRecord& record_ = context_.record;
   PodSandbox& sandbox_;
   std::vector<std::unique_ptr<Probe>> probes_;

@@ -9,6 +9,7 @@
 #include "network/api/pod_network.h"
 #include "node/api/container_paths.h"
 #include "node/api/pod_files.h"
+#include "node/api/spec.h"
 #include "node/pod/counted_command.h"
 #include "node/runtime/command.h"
 #include "node/runtime/user_namespace.h"
@@ -125,6 +126,10 @@ void PodSandbox::end_adopted() {
   is_adopting_ = record_.torn;
   state_ = State::kEnding;
   sandbox_->end();
+}
+
+void PodSandbox::expect_end(Duration grace) {
+  if (exists()) sandbox_->expect_end(grace);
 }
 
 void PodSandbox::end() {

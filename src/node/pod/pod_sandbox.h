@@ -48,6 +48,7 @@ class PodSandbox final : CommandRunner {
   Result<> adopt();
   bool is_adopting() const { return is_adopting_; }
   void end_adopted();
+  void expect_end(Duration grace);  // of a Pod that is being deleted
   void end();
   bool on_ready();  // true if that completes an adoption
   void on_lost();

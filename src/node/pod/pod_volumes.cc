@@ -6,7 +6,6 @@
 #include "api/network/agent_link.h"
 #include "base/bytes.h"
 #include "node/eviction/volume_quota.h"
-#include "storage/node/volumes/claims.h"
 
 namespace coracle::node {
 namespace {

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/bytes.h"
 #include "base/log.h"
 #include "node/api/decide.h"
 #include "node/disk/record_file.h"

@@ -92,6 +92,7 @@ class CrunSandbox final : public RuntimeSandbox, port::SandboxEvents {
   void signal(const std::string& id, int signal) override { shim_->signal(id, signal); }
   void kill(const std::string& id) override { shim_->kill(id); }
   void forget(const std::string& id) override { shim_->forget(id); }
+  void expect_end(Duration grace) override { shim_->expect_end(grace); }
   void end() override { shim_->end(); }
   Result<std::unique_ptr<port::Command>> exec(const ExecRequest& request,
                                               port::CommandEvents& events) override;

@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "base/bytes.h"
 #include "image/api/stop_signal.h"
 #include "node/api/decide.h"
 #include "node/api/spec.h"

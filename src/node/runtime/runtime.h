@@ -101,6 +101,7 @@ class RuntimeSandbox {
   virtual void signal(const std::string& id, int signal) = 0;
   virtual void kill(const std::string& id) = 0;
   virtual void forget(const std::string& id) = 0;  // The runtime keeps an exit code until then.
+  virtual void expect_end(Duration /*grace*/) {}   // as port::Sandbox has it
   virtual void end() = 0;                          // kills all containers
 
   virtual Result<std::unique_ptr<port::Command>> exec(const ExecRequest& request,

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/static_pod/mirror_pods.h"
 
-#include <algorithm>
-
 #include "api/pod/pod_phase.h"
 #include "api/skim.h"
 #include "base/bytes.h"

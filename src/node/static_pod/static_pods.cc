@@ -221,7 +221,7 @@ void StaticPods::begin_deletion(const PodName& name, Instance& instance) {
   records_.remove(instance.record.uid);
   json::Tree tree;
   const json::Node pod = instance.pod->parse(tree);
-  const int64_t grace = std::min<int64_t>(grace_seconds(pod), 1 << 30);
+  const int64_t grace = grace_seconds(pod);
   pod["metadata"].set("deletionGracePeriodSeconds", grace);
   pod["metadata"].set("deletionTimestamp", rfc3339(context_.clock.wall() + seconds(grace)));
   store(name, instance, pod);

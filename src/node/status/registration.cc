@@ -9,7 +9,6 @@
 #include "api/pod/claims.h"
 #include "api/pod/failover.h"
 #include "api/pod_cidrs.h"
-#include "base/bytes.h"
 #include "base/error_reason.h"
 #include "base/log.h"
 #include "base/log_problems.h"

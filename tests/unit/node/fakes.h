@@ -323,6 +323,7 @@ class FakeSandboxes final : public port::Sandboxes {
     }
     return !ready.empty() || !reports.empty() || !lost.empty();
   }
+  std::optional<Duration> expected_grace;
   bool delays_ends = false;  // Shims that are asked to end keep running.
   Shim& only() {
     ASSERT(shims.size() == 1);
@@ -389,6 +390,7 @@ class FakeSandboxes final : public port::Sandboxes {
                                           port::StreamEvents& events) override {
       return owner_.network != nullptr ? owner_.network->connect(to, events) : nullptr;
     }
+    void expect_end(Duration grace) override { owner_.expected_grace = grace; }
     void end() override {
       shim().orders.push_back("end");
       owner_.lost_.push_back(directory_);

@@ -41,6 +41,17 @@ TEST_F(StoppingTest, WhoDeletesAgainWithLessTimeCutsTheHookShort) {
   EXPECT_FALSE(status()) << "it is gone";
 }
 
+TEST_F(StoppingTest, OnlyTheShimOfADeletedPodGetsADeadline) {
+  run_hooked();
+  EXPECT_FALSE(sandboxes_.expected_grace);
+  cluster_.remove(api::kPod, "default", "web", 600);
+  settle();
+  EXPECT_EQ(sandboxes_.expected_grace, seconds(600));
+  cluster_.remove(api::kPod, "default", "web", 0);
+  settle();
+  EXPECT_EQ(sandboxes_.expected_grace, seconds(2)) << "as its containers after a forced deletion";
+}
+
 TEST_F(StoppingTest, APodLeavesTheApiOnlyAfterItsShimHasEnded) {
   run_web();
   sandboxes_.delays_ends = true;

@@ -94,6 +94,39 @@ TEST_F(SandboxTest, AShimThatDoesNotEndIsKilled) {
   EXPECT_TRUE(has_ended);
 }
 
+// The cases share one test, because each has to wait for the same deadline.
+TEST_F(SandboxTest, OnlyAHungShimOfADeletedPodIsKilled) {
+  struct Case {
+    bool hangs, is_deleted, is_adopted, is_killed;
+    Notes notes = {};
+    std::unique_ptr<port::Sandbox> sandbox = {};
+    pid_t shim = 0;
+  } cases[] = {{false, true, false, false},
+               {true, false, false, false},
+               {true, true, false, true},
+               {true, true, true, true}};
+  port::Sandboxes& sandboxes = port_.machine.sandboxes();
+  for (Case& each : cases) {
+    const std::string directory = port_.scratch() + "/" + std::to_string(&each - cases);
+    ASSERT_TRUE(port_.disk().make_directories(directory));
+    each.sandbox = sandboxes.create({directory, "pod-name", false, {}}, each.notes).value();
+    ASSERT_TRUE(wait([&] { return each.notes.ready == 1; }));
+    each.shim = static_cast<pid_t>(each.sandbox->pid());
+    if (each.hangs) ::kill(each.shim, SIGSTOP);
+    if (each.is_adopted) each.sandbox = sandboxes.adopt(directory, each.notes).value();
+    if (each.is_deleted) each.sandbox->expect_end(seconds(1));
+    if (!each.is_adopted) each.sandbox->kill("unknown-0");
+  }
+  port_.run_until([&] { return cases[2].notes.lost + cases[3].notes.lost == 2; }, seconds(120));
+  for (Case& each : cases) {
+    EXPECT_EQ(each.notes.lost, each.is_killed ? 1 : 0) << "case " << &each - cases;
+    if (each.notes.lost > 0) continue;
+    ::kill(each.shim, SIGCONT);
+    each.sandbox->end();
+    EXPECT_TRUE(wait([&] { return each.notes.lost == 1; }));
+  }
+}
+
 TEST_F(SandboxTest, DeadShimIsNoticedAndItsContainersAreKilled) {
   create();
   sandbox_->start(container("done-0", "exit 4"));
@@ -131,10 +164,12 @@ TEST_F(SandboxTest, WantOfDescriptorsCostsNoContainer) {
 }
 
 // As while it is being replaced: only what is to be started needs it.
+// The shim finds the second connection together with the order to end, and so cuts the first.
 TEST_F(SandboxTest, AdoptsWithoutTheRuntime) {
   create();
   sandbox_->start(container("stay-0", "busybox sleep 1000"));
   ASSERT_TRUE(wait([&] { return notes_.is("stay-0", kRunning); }));
+  ::kill(static_cast<pid_t>(sandbox_->pid()), SIGSTOP);
   const pid_t daemon = ::fork();
   if (daemon == 0) {
     const bool hidden = ::unshare(CLONE_NEWNS) == 0 &&
@@ -147,6 +182,9 @@ TEST_F(SandboxTest, AdoptsWithoutTheRuntime) {
   int status = 0;
   ASSERT_EQ(::waitpid(daemon, &status, 0), daemon);
   EXPECT_EQ(status, 0);
+  sandbox_->end();
+  port_.run_until([] { return false; }, milliseconds(5));
+  ::kill(static_cast<pid_t>(sandbox_->pid()), SIGCONT);
 }
 
 TEST_F(SandboxTest, AdoptingNothingIsLost) {
