@@ -87,9 +87,11 @@ std::string effect_on(std::vector<port::Endpoint> servers, port::Links& links, b
   for (const port::Endpoint& server : servers)
     former_servers += join({former_servers.empty() ? "" : ", ", endpoint_text(server)});
   if (former_servers.empty()) return {};
-  return join({"once started, this server stops the former servers (", former_servers, ")",
-               force ? "" : " that have no quorum; if they have one, it runs only with --force",
-               "\n"});
+  return join(
+      {"once started, this server stops the former servers (", former_servers, ")",
+       force ? ""
+             : " if they certainly have no quorum; if they have one, it runs only with --force",
+       "\n"});
 }
 
 std::string revocations_report(const RevocationMerge& merged) {

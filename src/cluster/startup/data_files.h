@@ -15,12 +15,14 @@ inline constexpr std::string_view kServerFiles =
 inline constexpr std::string_view kFormerServerFiles = "former-server";
 // One of those that is of the cluster which the device has joined as an agent.
 inline constexpr std::string_view kObsoleteServerFiles = "former-server.erasing";
+inline constexpr const char* kDiscardMarker = "/discard-pending";
 inline constexpr std::string_view kNodeSecretFiles =
     "agent.json kubelet-pki joining.key memory policy-peers wireguard.json daemon.log "
     "cri-images.json";
 inline constexpr std::string_view kNodeFiles =
     "pods logs running networks images import backup-cache update reserve disk-probe mount-points "
-    "mounts.json devices.json slots.json node-address runtime-version time node.json";
+    "mounts.json devices.json slots.json node-address runtime-version time node.json "
+    "discard-pending";
 inline constexpr std::string_view kClaimFiles = "storage replicas kept claims format.json";
 
 }  // namespace coracle::cluster

@@ -3,10 +3,12 @@
 
 #include "base/log.h"
 #include "cluster/recovery/data_format.h"
+#include "cluster/startup/data_files.h"
 #include "cluster/startup/node_name.h"
 #include "daemon/agent/cluster_connection.h"
 #include "daemon/agent/foreign_connection.h"
 #include "daemon/agent/former_keys.h"
+#include "node/disk/remove_later.h"
 
 namespace coracle::daemon {
 
@@ -78,20 +80,23 @@ Result<Input> AgentDaemon::join_cluster() {
 Result<Input> AgentDaemon::finish_enrollment() {
   TRY(enrollment_->record_start());
   Platform& platform = state_.platform;
+  const std::string marker = state_.config.data_dir + cluster::kDiscardMarker;
   const Result<bool> erased =
       erase_former_keys(platform.disk(), state_.config, enrollment_->identity().authority_pem);
   if (!erased)
     LOG(kError, "daemon: cannot erase the former server's keys",
         kv("error", erased.error().message));
   else if (*erased)
-    platform.discard_free_space(state_.config.data_dir, [](const Result<>& discarded) {
-      if (discarded)
-        LOG(kInfo, "daemon: the signing keys of the former server were erased");
-      else
-        LOG(kWarn,
-            "daemon: the signing keys of the former server were erased, but the disk cannot "
-            "discard its free blocks, which may hold copies; rotate the CA");
-    });
+    platform.discard_free_space(
+        state_.config.data_dir, [&platform, marker](const Result<>& discarded) {
+          node::remove_later(platform.queue(port::QueueName::kBackups), platform.disk(), marker);
+          if (discarded)
+            LOG(kInfo, "daemon: the signing keys of the former server were erased");
+          else
+            LOG(kWarn,
+                "daemon: the signing keys of the former server were erased, but the disk cannot "
+                "discard its free blocks, which may hold copies; rotate the CA");
+        });
   return use_identity(enrollment_->identity(), enrollment_->saved_ca_bundle());
 }
 

@@ -29,6 +29,12 @@ void report_skipped(const node::Eraser& eraser) {
     LOG(kWarn, "daemon: this is left of the former server; erase it", kv("path", line));
 }
 
+// A full disk must not keep the keys from being erased.
+void request_discard(port::Disk& disk, const Config& config) {
+  if (disk.write_file(config.data_dir + cluster::kDiscardMarker, "", 0600))
+    static_cast<void>(disk.sync_directory(config.data_dir));
+}
+
 // The new name records the decision, because the CA's certificate is among what is erased.
 Result<bool> erase_shared_keys(port::Disk& disk,
                                const Config& config,
@@ -48,6 +54,7 @@ Result<bool> erase_shared_keys(port::Disk& disk,
     TRY(disk.sync_directory(former));
   }
   if (!disk.stat(former + "/pki.erasing")) return false;
+  request_discard(disk, config);
   TRY(cluster::remove_admin_kubeconfig(disk, config, former));
   // Each backup has the CA's keys too.
   node::Eraser copies = TRY(node::Eraser::open(disk, config.data_dir));
@@ -63,7 +70,7 @@ Result<bool> erase_shared_keys(port::Disk& disk,
 }  // namespace
 
 Result<bool> erase_former_keys(port::Disk& disk, const Config& config, std::string_view ca_bundle) {
-  bool has_erased = false;
+  bool has_erased = disk.stat(config.data_dir + cluster::kDiscardMarker).has_value();
   bool is_obsolete = false;
   for (const std::string& name : TRY(disk.list(config.data_dir))) {
     const std::string former = join({config.data_dir, "/", name});
@@ -75,6 +82,7 @@ Result<bool> erase_former_keys(port::Disk& disk, const Config& config, std::stri
     }
   }
   if (!is_obsolete) return has_erased;
+  request_discard(disk, config);
   node::Eraser eraser = TRY(node::Eraser::open(disk, config.data_dir));
   TRY(eraser.shred(cluster::kServerFiles));
   TRY(eraser.shred_backups());

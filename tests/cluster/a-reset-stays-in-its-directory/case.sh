@@ -103,3 +103,13 @@ eventually_equal 30 True node_condition 6 Ready
 cmp "$WORK/$CASE.key" "$WORK/h6/data/former-server/secrets.key"
 test -d "$WORK/h6/data/former-server/store"
 ! grep -rlF -e "$ca_key" "$WORK/h6/data" || fail "the agent has the CA's key"
+
+echo "-- An interrupted discard of the free blocks is repeated at the next start."
+discards() { grep -c "signing keys of the former server were erased" "$WORK/h6/log"; }
+eventually 20 test ! -e "$WORK/h6/data/discard-pending"
+before=$(discards)
+stop_daemon 6
+touch "$WORK/h6/data/discard-pending"
+start_agent 6
+eventually 20 test ! -e "$WORK/h6/data/discard-pending"
+eventually_equal 10 $((before + 1)) discards
