@@ -29,15 +29,6 @@ void NodeSet::erase(NodeId id) {
   if (at != ids_.end() && *at == id) ids_.erase(at);
 }
 
-std::string NodeSet::text() const {
-  std::string text = "(";
-  for (NodeId id : ids_) {
-    if (text.size() > 1) text += ' ';
-    text += std::to_string(id);
-  }
-  return text + ")";
-}
-
 NodeSet united(const NodeSet& a, const NodeSet& b) {
   NodeSet all = a;
   for (NodeId id : b)

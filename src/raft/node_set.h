@@ -7,7 +7,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
-#include <string>
 #include <vector>
 
 namespace coracle::raft {
@@ -31,7 +30,6 @@ class NodeSet {
   auto begin() const { return ids_.begin(); }
   auto end() const { return ids_.end(); }
   const std::vector<NodeId>& ids() const { return ids_; }
-  std::string text() const;  // "(1 2 3)"
 
   friend bool operator==(const NodeSet&, const NodeSet&) = default;
 

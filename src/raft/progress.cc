@@ -7,10 +7,6 @@
 
 namespace coracle::raft {
 
-namespace {
-constexpr const char* kStateNames[] = {"StateProbe", "StateReplicate", "StateSnapshot"};
-}  // namespace
-
 void Progress::enter(State state) {
   flow_paused_ = false;
   pending_snapshot_ = 0;
@@ -75,20 +71,6 @@ bool Progress::refused(Index rejected, Index hint) {
   sent_commit_ = std::min(sent_commit_, next_ - 1);
   flow_paused_ = false;
   return true;
-}
-
-std::string Progress::text() const {
-  std::string text = kStateNames[static_cast<size_t>(state_)];
-  text += " match=" + std::to_string(match_) + " next=" + std::to_string(next_);
-  if (learner) text += " learner";
-  if (paused()) text += " paused";
-  if (pending_snapshot_ > 0) text += " pendingSnap=" + std::to_string(pending_snapshot_);
-  if (!recently_active) text += " inactive";
-  if (inflights_.count() > 0) {
-    text += " inflight=" + std::to_string(inflights_.count());
-    if (inflights_.full()) text += "[full]";
-  }
-  return text;
 }
 
 }  // namespace coracle::raft

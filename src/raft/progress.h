@@ -8,8 +8,6 @@
 // up by other means. Invariants: match < next; entries in (match, next) are in flight.
 #pragma once
 
-#include <string>
-
 #include "raft/inflights.h"
 
 namespace coracle::raft {
@@ -29,8 +27,8 @@ class Progress {
 
   Index match() const { return match_; }
   Index next() const { return next_; }
-  State state() const { return state_; }
   Index pending_snapshot() const { return pending_snapshot_; }
+  State state() const { return state_; }
   const Inflights& inflights() const { return inflights_; }
   bool paused() const { return state_ == State::kSnapshot || flow_paused_; }
   bool can_bump_commit(Index commit) const {
@@ -52,7 +50,6 @@ class Progress {
   // A refusal of an append after `rejected`; false if it is an old one. `hint`: where the logs may
   // meet.
   bool refused(Index rejected, Index hint);
-  std::string text() const;  // "StateProbe match=0 next=1 paused inactive"
 
   bool learner = false;
   bool recently_active = false;  // heard from since the last quorum check

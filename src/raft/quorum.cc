@@ -6,10 +6,6 @@
 
 namespace coracle::raft {
 
-std::string Voters::text() const {
-  return joint() ? incoming.text() + "&&" + outgoing.text() : incoming.text();
-}
-
 Index committed_index(const NodeSet& voters, const Acknowledged& acknowledged) {
   if (voters.empty()) return kUnlimited;
   std::vector<Index> indexes;

@@ -36,7 +36,6 @@ struct Voters {
   bool joint() const { return !outgoing.empty(); }
   bool has(NodeId id) const { return incoming.has(id) || outgoing.has(id); }
   NodeSet all() const { return united(incoming, outgoing); }
-  std::string text() const;  // "(1 2)&&(2 3)"
   friend bool operator==(const Voters&, const Voters&) = default;
 };
 

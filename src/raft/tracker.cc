@@ -20,14 +20,6 @@ class Matches final : public Acknowledged {
 
 }  // namespace
 
-std::string Config::text() const {
-  std::string text = "voters=" + voters.text();
-  if (!learners.empty()) text += " learners=" + learners.text();
-  if (!learners_next.empty()) text += " learners_next=" + learners_next.text();
-  if (auto_leave) text += " autoleave";
-  return text;
-}
-
 Progress* Tracker::find(NodeId id) {
   auto at = progress.find(id);
   return at == progress.end() ? nullptr : &at->second;

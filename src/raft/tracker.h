@@ -15,7 +15,6 @@ struct Config {
   NodeSet learners_next;
   bool auto_leave = false;
 
-  std::string text() const;  // "voters=(1 2)&&(1) learners=(3) autoleave"
   friend bool operator==(const Config&, const Config&) = default;
 };
 

@@ -15,7 +15,11 @@ LocalStorage::LocalStorage(StoreParts& parts,
                            DamageListener& damage_listener)
     : parts_(parts),
       reserve_(parts.disk, parts.options.directory + kReserveFile),
-      state_(parts.clock, *parts.reader, parts.vault, damage_listener),
+      state_(parts.clock,
+             *parts.reader,
+             parts.vault,
+             damage_listener,
+             {.large_bytes = parts.options.large_history_bytes}),
       flusher_({parts.writer, state_.memtable(), *parts.log, parts.clock, parts.database_queue,
                 pins_, reserve_, parts.disk, parts.options},
                listener) {}

@@ -115,24 +115,7 @@ bool others_can_replace(const StoreOptions& options, port::Disk& disk) {
          }) >= 2;
 }
 
-// Not a global: its constructor would make every agent map the store's code.
-Vault& no_vault() {
-  static Vault vault;  // never changes
-  return vault;
-}
 }  // namespace
-
-Result<std::unique_ptr<Store>> open_store(const StoreOptions& options,
-                                          port::Clock& clock,
-                                          port::Disk& disk,
-                                          port::JobQueue& log_queue,
-                                          port::JobQueue& database_queue) {
-  return open_store(options, no_vault(), clock, disk, log_queue, database_queue);
-}
-
-Result<> restore_store(const StoreOptions& options, port::Disk& disk, const std::string& file) {
-  return restore_store(options, no_vault(), disk, file);
-}
 
 Result<std::unique_ptr<Store>> open_store(const StoreOptions& options,
                                           Vault& vault,

@@ -21,7 +21,7 @@ void Ring::start(uint64_t version) {
   first_ = end() + 1;
   changes_.clear();
   resources_.clear();
-  bytes_ = recent_bytes_ = peak_bytes_ = 0;
+  bytes_ = recent_bytes_ = large_bytes_ = peak_bytes_ = 0;
 }
 
 size_t Ring::resource_of(const api::Kind& kind) {
@@ -38,11 +38,13 @@ void Ring::push(const api::Change& change, Mono now) {
   size_t bytes = change.after->bytes();
   if (change.before && change.before->version() <= std::max(floor_, resources_[resource].floor))
     bytes += change.before->bytes();
-  const bool recent = bytes <= bounds_.recent_change_bytes;
-  changes_.push_back({change, bytes, static_cast<uint32_t>(resource), recent, now});
+  changes_.push_back({change, bytes, static_cast<uint32_t>(resource), true, now});
   resources_[resource].bytes += bytes;
   bytes_ += sizeof(Kept) + bytes;
-  if (recent) {
+  if (bytes > bounds_.recent_change_bytes) {
+    resources_[resource].large_bytes += bytes;
+    large_bytes_ += bytes;
+  } else {
     resources_[resource].recent_bytes += bytes;
     recent_bytes_ += bytes;
   }
@@ -55,8 +57,9 @@ void Ring::trim(Mono now) {
     if (now - kept.at <= bounds_.recent_age) break;
     end_recent(kept);
   }
-  const auto other_bytes = [](const Resource& resource) {
-    return std::pair(resource.bytes - resource.recent_bytes, resource.bytes);
+  const auto other_bytes = [this](const Resource& resource) {
+    const size_t spared = large_bytes_ <= bounds_.large_bytes ? resource.large_bytes : 0;
+    return std::pair(resource.bytes - resource.recent_bytes - spared, resource.bytes);
   };
   const auto recent_weight = [this, now](Resource& resource) -> uint64_t {
     if (resource.recent_bytes == 0) return 0;
@@ -68,7 +71,8 @@ void Ring::trim(Mono now) {
     const bool old = bytes_ > bounds_.bytes / 4 && now - front.at > bounds_.age_min;
     if (!front.change.after || old || changes_.size() > bounds_.changes) {
       pop_front();
-    } else if (bytes_ - recent_bytes_ > bounds_.bytes) {
+    } else if (bytes_ - recent_bytes_ >
+               bounds_.bytes + std::min(large_bytes_, bounds_.large_bytes)) {
       evict(oldest_of(*std::ranges::max_element(resources_, {}, other_bytes)));
     } else if (recent_bytes_ > bounds_.recent_bytes) {
       evict(oldest_of(*std::ranges::max_element(resources_, {}, recent_weight)));
@@ -77,7 +81,8 @@ void Ring::trim(Mono now) {
     }
   }
   peak_bytes_ = std::max(peak_bytes_, bytes_);
-  const bool is_quiet = recent_bytes_ < bounds_.bytes / 16;
+  const bool is_quiet =
+      recent_bytes_ + std::min(large_bytes_, bounds_.large_bytes) < bounds_.bytes / 16;
   if (is_quiet && peak_bytes_ > bytes_ + bounds_.bytes / 2) {
     compact();
     peak_bytes_ = bytes_;
@@ -127,8 +132,10 @@ void Ring::compact() {
 
 void Ring::end_recent(Kept& kept) {
   if (!std::exchange(kept.recent, false)) return;
-  resources_[kept.resource].recent_bytes -= kept.bytes;
-  recent_bytes_ -= kept.bytes;
+  const bool is_large = kept.bytes > bounds_.recent_change_bytes;
+  Resource& resource = resources_[kept.resource];
+  (is_large ? resource.large_bytes : resource.recent_bytes) -= kept.bytes;
+  (is_large ? large_bytes_ : recent_bytes_) -= kept.bytes;
 }
 
 void Ring::evict(Kept& kept) {

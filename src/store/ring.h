@@ -33,7 +33,8 @@ class Ring {
     Duration age_min = limits::kRingAgeMin;
     Duration recent_age = seconds(45);  // so that a burst's memory is free again within a minute
     size_t recent_bytes = size_t{6} * 1024 * 1024;
-    size_t recent_change_bytes = size_t{48} * 1024;  // a larger change never counts as recent
+    size_t recent_change_bytes = size_t{48} * 1024;  // of a small object
+    size_t large_bytes = 0;  // what recent changes of larger objects may add to `bytes`
   };
   explicit Ring(Bounds bounds) : bounds_(bounds) {}
 
@@ -53,7 +54,7 @@ class Ring {
     api::Change change;  // only its version once it has been evicted
     size_t bytes;        // of its objects
     uint32_t resource;   // in resources_
-    bool recent;         // counted in recent_bytes
+    bool recent;         // counted in recent_bytes_ or large_bytes_
     Mono at;
   };
   struct Resource {
@@ -61,6 +62,7 @@ class Ring {
     std::string prefix;
     size_t bytes = 0;
     size_t recent_bytes = 0;  // part of `bytes`
+    size_t large_bytes = 0;   // another part
     uint64_t floor = 0;       // the version of its newest evicted change
     uint64_t oldest = 0;      // none of its changes has a lower sequence number
   };
@@ -81,6 +83,7 @@ class Ring {
   size_t bytes_ = 0;
   size_t peak_bytes_ = 0;    // since the last compaction
   size_t recent_bytes_ = 0;  // part of bytes_
+  size_t large_bytes_ = 0;   // another part: the recent changes of large objects
 };
 
 }  // namespace coracle::store

@@ -29,13 +29,14 @@ constexpr size_t kDamagedMax = 64;  // keys remembered until the leader is told
 StateMachine::StateMachine(port::Clock& clock,
                            Reader& reader,
                            const Vault& vault,
-                           DamageListener& listener)
+                           DamageListener& listener,
+                           Ring::Bounds history)
     : clock_(clock),
       reader_(reader),
       vault_(vault),
       listener_(listener),
       view_(memtable_, reader, &vault, {&digests_, this}),
-      ring_(Ring::Bounds{}) {}
+      ring_(history) {}
 
 Result<> StateMachine::start(uint64_t version) {
   delivered_ = applied_;

@@ -30,7 +30,11 @@ namespace coracle::store {
 class StateMachine final : DamageListener {
  public:
   // `listener` hears of damage to the database as a whole.
-  StateMachine(port::Clock& clock, Reader& reader, const Vault& vault, DamageListener& listener);
+  StateMachine(port::Clock& clock,
+               Reader& reader,
+               const Vault& vault,
+               DamageListener& listener,
+               Ring::Bounds history = {});
 
   // What the database holds is the state after `version`; watchers cannot go further back.
   Result<> start(uint64_t version);

@@ -105,6 +105,7 @@ struct StoreOptions {
   std::optional<Joining> joining = {};  // ... or it joins one.
   Timing timing = {};
   uint64_t bytes_max = kDefaultStoreBytes;  // of the database; beyond it no object is created
+  size_t large_history_bytes = 0;           // see Ring::Bounds::large_bytes
 };
 
 // Where a watcher stands in the ring of recent changes.
@@ -215,17 +216,5 @@ class Store : public api::State {
   };
   virtual Figures figures() const = 0;
 };
-
-// Makes the directory of a new cluster of one voter from a backup file. Refused where there is a
-// store already, and when anything in the file is damaged. Versions go on far above those of the
-// backup, so that what was written after it is never taken for something else.
-Result<> restore_store(const StoreOptions& options, port::Disk& disk, const std::string& file);
-
-// Opens or creates; replays the log; detects damage (every row and record carries a checksum).
-Result<std::unique_ptr<Store>> open_store(const StoreOptions& options,
-                                          port::Clock& clock,
-                                          port::Disk& disk,
-                                          port::JobQueue& log_queue,
-                                          port::JobQueue& database_queue);
 
 }  // namespace coracle::store

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "tests/sim/plain_store.h"
 #include "tests/unit/http/certificates.h"
 
 namespace coracle::sim {

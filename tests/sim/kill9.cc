@@ -23,6 +23,7 @@
 #include "port/sim/dice.h"
 #include "store/store.h"
 #include "tests/sim/filler.h"
+#include "tests/sim/plain_store.h"
 
 namespace coracle::sim {
 namespace {

@@ -15,6 +15,7 @@
 #include "port/sim/world.h"
 #include "store/store.h"
 #include "tests/sim/model.h"
+#include "tests/sim/plain_store.h"
 
 namespace coracle::sim {
 

@@ -148,6 +148,8 @@ Result<Input> ServerStartup::prepare_store() {
   options.entropy = platform_.random().next();
   options.self = state_.peers->self();
   options.directory = config_.data_dir + "/store";
+  if (platform_.budget().shares.bytes_of(budget::Component::kStore) >= size_t{15} << 20)
+    options.large_history_bytes = size_t{6} << 20;  // beside the 9 MiB of the smallest server
   options.transport = state_.peers->transport();
   state_.vault = store::Vault(
       {config_.data_dir + cluster::kSecretsKeyFile, state_.identity.service_account_key},

@@ -233,13 +233,4 @@ Result<RecoveryReport> BackupFile::restore(const StoreOptions& options,
   return report;
 }
 
-Result<> restore_store(const StoreOptions& options,
-                       Vault& vault,
-                       port::Disk& disk,
-                       const std::string& file) {
-  BackupFile backup = TRY(BackupFile::open(disk, file));
-  TRY(backup.restore(options, vault, disk, {}));
-  return {};
-}
-
 }  // namespace coracle::store

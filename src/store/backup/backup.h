@@ -55,6 +55,7 @@ class BackupFile {
   Result<uint64_t> verify(const Vault* vault);
 
   // Makes a store of one voter in an empty directory, which is empty again after an error.
+  // Its versions start far above those of the backup, so that none of a later write is used again.
   Result<RecoveryReport> restore(const StoreOptions& options,
                                  Vault& vault,
                                  port::Disk& disk,

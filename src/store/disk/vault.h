@@ -111,17 +111,12 @@ Result<std::vector<std::string>> read_secrets_keys(port::Disk& disk, const std::
 
 bool is_sealed(std::string_view text);
 
-// As without a vault (store.h), with Secrets sealed.
+// Opens or creates; replays the log; detects damage (every row and record carries a checksum).
 Result<std::unique_ptr<Store>> open_store(const StoreOptions& options,
                                           Vault& vault,
                                           port::Clock& clock,
                                           port::Disk& disk,
                                           port::JobQueue& log_queue,
                                           port::JobQueue& database_queue);
-// The keys of the backup's Secrets must be there already.
-Result<> restore_store(const StoreOptions& options,
-                       Vault& vault,
-                       port::Disk& disk,
-                       const std::string& file);
 
 }  // namespace coracle::store

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "store/replication/member_desk.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace coracle::store {

@@ -48,11 +48,6 @@ class Parser {
   bool good_ = true;
 };
 
-void put_text(std::string& out, std::string_view text) {
-  put_u32(out, static_cast<uint32_t>(text.size()));
-  out += text;
-}
-
 void put_ids(std::string& out, const std::vector<raft::NodeId>& ids) {
   put_u32(out, static_cast<uint32_t>(ids.size()));
   for (const raft::NodeId id : ids)

@@ -481,9 +481,13 @@ def history():
     for number in range(100):  # a burst of small changes, as in a rollout, does not do that yet
         api.request("PATCH", MAPS + "/large", {"data": {"a": str(number) + "x" * 25000}}, MERGE_PATCH)
     get("list from before a burst", f"{MAPS}?resourceVersion={version}&resourceVersionMatch=Exact", 200)
-    for number in range(8):
+    for number in range(12):
         answer = api.request("PATCH", MAPS + "/large", {"data": {"a": str(number) + "x" * 900000}}, MERGE_PATCH)
         check.answer("large update", answer, 200)
+        if number == 0:
+            recent = api.request("GET", f"{MAPS}?limit=1").json()["metadata"]["continue"]
+        if number == 4:
+            get("continue after a few large changes", f"{MAPS}?limit=1&continue={recent}", 200)
     get("old list", f"{MAPS}?resourceVersion={version}&resourceVersionMatch=Exact", 410, "Expired")
     answer = get("old continue", f"{MAPS}?limit=1&continue={token}", 410, "Expired", "The provided continue parameter is too old")
     again = answer.json().get("metadata", {}).get("continue", "")

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/unit/raft/describe.h"
+
 namespace coracle::raft {
 namespace {
 
@@ -23,7 +25,7 @@ struct ChangerTest : ::testing::Test {
     if (!next) return next.error().message;
     now = std::move(*next);
     EXPECT_EQ(restore_membership(conf_state(now.config), {}, 5)->config, now.config);
-    std::string text = now.config.text() + " /";
+    std::string text = describe(now.config) + " /";
     for (const auto& [id, progress] : now.progress)
       text += " " + std::to_string(id) + (progress.learner ? "L" : "");
     return text;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "tests/unit/raft/describe.h"
 
 namespace coracle::raft {
 
@@ -299,10 +300,10 @@ std::string Cluster::text() const {
             std::to_string(static_cast<int>(machine.role())) + " term " +
             std::to_string(machine.term()) + " log " + std::to_string(machine.log().last_index()) +
             " committed " + std::to_string(machine.log().committed()) + " state " +
-            std::to_string(member->state.index) + " " + machine.tracker().config.text() + "\n";
+            std::to_string(member->state.index) + " " + describe(machine.tracker().config) + "\n";
     if (machine.role() != Role::kLeader) continue;
     for (const auto& [id, progress] : machine.tracker().progress) {
-      text += "  " + std::to_string(id) + ": " + progress.text() + "\n";
+      text += "  " + std::to_string(id) + ": " + describe(progress) + "\n";
     }
   }
   return text;

@@ -3,6 +3,7 @@
 // (learner), r1 (remove), u1 (update).
 #include "base/bytes.h"
 #include "raft/changer.h"
+#include "tests/unit/raft/describe.h"
 #include "tests/unit/raft/interpreters.h"
 
 namespace coracle::raft {
@@ -17,9 +18,9 @@ class ConfChangeInterpreter final : public Interpreter {
     Result<Membership> next = changed(changer, command, changes);
     if (!next) return next.error().message;
     membership_ = *next;
-    std::string text = membership_.config.text() + "\n";
+    std::string text = describe(membership_.config) + "\n";
     for (const auto& [id, progress] : membership_.progress) {
-      text += std::to_string(id) + ": " + progress.text() + "\n";
+      text += std::to_string(id) + ": " + describe(progress) + "\n";
     }
     return text;
   }

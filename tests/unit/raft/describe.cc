@@ -187,4 +187,36 @@ std::string describe(const Effects& effects) {
   return std::string("Ready MustSync=") + (effects.must_sync ? "true" : "false") + ":\n" + text;
 }
 
+std::string describe(const NodeSet& ids) {
+  std::string text = "(";
+  for (const NodeId id : ids)
+    text += (text.size() > 1 ? " " : "") + std::to_string(id);
+  return text + ")";
+}
+
+std::string describe(const Config& config) {
+  std::string text = "voters=" + describe(config.voters.incoming);
+  if (config.voters.joint()) text += "&&" + describe(config.voters.outgoing);
+  if (!config.learners.empty()) text += " learners=" + describe(config.learners);
+  if (!config.learners_next.empty()) text += " learners_next=" + describe(config.learners_next);
+  if (config.auto_leave) text += " autoleave";
+  return text;
+}
+
+std::string describe(const Progress& progress) {
+  constexpr const char* kStateNames[] = {"StateProbe", "StateReplicate", "StateSnapshot"};
+  std::string text = kStateNames[static_cast<size_t>(progress.state())];
+  text += " match=" + std::to_string(progress.match()) + " next=" + std::to_string(progress.next());
+  if (progress.learner) text += " learner";
+  if (progress.paused()) text += " paused";
+  if (progress.pending_snapshot() > 0)
+    text += " pendingSnap=" + std::to_string(progress.pending_snapshot());
+  if (!progress.recently_active) text += " inactive";
+  if (progress.inflights().count() > 0) {
+    text += " inflight=" + std::to_string(progress.inflights().count());
+    if (progress.inflights().full()) text += "[full]";
+  }
+  return text;
+}
+
 }  // namespace coracle::raft

@@ -15,6 +15,9 @@ std::string describe(const Entry& entry);
 std::string describe(std::span<const Entry> entries);  // one a line
 std::string describe(const Message& message, const std::string& indent = "");
 std::string describe(const Effects& effects);
+std::string describe(const NodeSet& ids);        // "(1 2 3)"
+std::string describe(const Config& config);      // "voters=(1 2)&&(1) learners=(3) autoleave"
+std::string describe(const Progress& progress);  // "StateProbe match=0 next=1 paused inactive"
 
 // Levels: 0 debug, 1 info, 2 warning, 3 error, 4 fatal, 5 none.
 struct Line {

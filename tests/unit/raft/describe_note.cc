@@ -156,7 +156,7 @@ std::string machine_part(std::string_view name, const Machine& machine) {
   if (name == "vote") return hex_id(machine.vote());
   if (name == "lead") return hex_id(machine.leader());
   if (name == "state") return role_text(machine.role());
-  if (name == "config") return machine.tracker().config.text();
+  if (name == "config") return describe(machine.tracker().config);
   if (name == "commit") return number(log.committed());
   if (name == "applied") return number(log.applied());
   if (name == "lastindex") return number(log.last_index());
@@ -214,7 +214,7 @@ std::string part(std::string_view name, const Note& note) {
   if (name == "first") return number(note.first);
   if (name == "second") return number(note.second);
   if (name == "reason") return std::string(note.reason);
-  if (name == "progress") return note.progress->text();
+  if (name == "progress") return describe(*note.progress);
   if (name == "change") {
     return change_text(*note.change, note.first == static_cast<uint64_t>(EntryType::kConfChange));
   }

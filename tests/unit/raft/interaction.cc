@@ -5,6 +5,7 @@
 #include <cctype>
 
 #include "base/bytes.h"
+#include "tests/unit/raft/describe.h"
 
 namespace coracle::raft {
 
@@ -436,7 +437,7 @@ Result<> Interaction::status(const Command& command) {
   const Machine& machine = first(command).core->machine();
   if (machine.role() != Role::kLeader) return {};
   for (const auto& [id, progress] : machine.tracker().progress) {
-    output_.write(std::to_string(id) + ": " + progress.text() + "\n");
+    output_.write(std::to_string(id) + ": " + describe(progress) + "\n");
   }
   return {};
 }

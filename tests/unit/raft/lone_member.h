@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "raft/core.h"
+#include "tests/unit/raft/describe.h"
 #include "tests/unit/raft/memory_storage.h"
 
 namespace coracle::raft {
@@ -40,7 +41,7 @@ class LoneMember final : Trace {
   }
 
   const Machine* operator->() const { return &core->machine(); }
-  std::string progress(NodeId of) const { return core->machine().tracker().find(of)->text(); }
+  std::string progress(NodeId of) const { return describe(*core->machine().tracker().find(of)); }
 
   Reaction give(Input input) {
     if (!core->give(std::move(input))) add("refused");

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "raft/quorum.h"
+#include "tests/unit/raft/describe.h"
 #include "tests/unit/raft/interpreters.h"
 
 namespace coracle::raft {
@@ -133,7 +134,7 @@ class QuorumInterpreter final : public Interpreter {
  private:
   static std::string mismatched(const Command& command, const Question& question) {
     std::string text = "error: mismatched input (explicit or _) for voters ";
-    text += question.voters.all().text() + ": [";
+    text += describe(question.voters.all()) + ": [";
     for (const std::string& value : question.values) {
       if (text.back() != '[') text += ' ';
       if (command.name == "vote")

@@ -2,6 +2,7 @@
 // Appends, snapshots, reads and changes of the members, on the leader and on a follower.
 #include <gtest/gtest.h>
 
+#include "tests/unit/raft/describe.h"
 #include "tests/unit/raft/lone_member.h"
 
 namespace coracle::raft {
@@ -68,7 +69,7 @@ TEST(Follower, TakesOnlyASnapshotThatItNeeds) {
   EXPECT_EQ(member.from(2, snapshot(9, {1, 2})),
             Reaction("2: ack 9", {Fact::kRestoreStarted, Fact::kConfigSwitched,
                                   Fact::kSnapshotRestored, Fact::kSnapshotTaken}));
-  EXPECT_EQ(member->tracker().config.text(), "voters=(1 2)");
+  EXPECT_EQ(describe(member->tracker().config), "voters=(1 2)");
   EXPECT_EQ(member->log().applied(), 9u);
 }
 
@@ -208,7 +209,7 @@ TEST(Members, OnlyOneChangeIsUnderWay) {
             Reaction("2: append 9+1 commit 9", {Fact::kChangeRefused}));
   EXPECT_EQ(member.change({}), Reaction("2: append 10+1 commit 9"));
   member.ack(2, 11);
-  EXPECT_EQ(member->tracker().config.text(), "voters=(1 2) learners=(3)");
+  EXPECT_EQ(describe(member->tracker().config), "voters=(1 2) learners=(3)");
   EXPECT_EQ(member.progress(3), "StateProbe match=0 next=9 learner paused");
 }
 
@@ -228,12 +229,13 @@ TEST(Members, AJointConfigurationEndsAfterAFailedTransfer) {
   EXPECT_EQ(member.ack(2, 7), Reaction("2: append 8+0 commit 7",
                                        {Fact::kConfigSwitched, Fact::kProposalDuringTransfer,
                                         Fact::kAutoLeaveRefused}));
-  EXPECT_EQ(member->tracker().config.text(), "voters=(1 2)&&(1 2 3) learners_next=(3) autoleave");
+  EXPECT_EQ(describe(member->tracker().config),
+            "voters=(1 2)&&(1 2 3) learners_next=(3) autoleave");
   member.tick(9);
   EXPECT_EQ(member.tick(), Reaction("2: append 8+1 commit 7", {Fact::kAutoLeft}));
   EXPECT_EQ(member.ack(2, 8), Reaction("2: append 9+0 commit 8"));
   member.ack(2, 9);
-  EXPECT_EQ(member->tracker().config.text(), "voters=(1 2) learners=(3)");
+  EXPECT_EQ(describe(member->tracker().config), "voters=(1 2) learners=(3)");
 }
 
 TEST(Members, FewerVotersDecideWhatWasWaitingForTheRemovedOne) {

@@ -11,9 +11,28 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "port/sim/world.h"
+#include "store/backup/backup.h"
+#include "store/disk/vault.h"
 #include "store/store.h"
+#include "tests/sim/plain_store.h"
 
 namespace coracle::store {
+
+inline Result<> restore_store(const StoreOptions& options,
+                              Vault& vault,
+                              port::Disk& disk,
+                              const std::string& file) {
+  BackupFile backup = TRY(BackupFile::open(disk, file));
+  TRY(backup.restore(options, vault, disk, {}));
+  return {};
+}
+
+inline Result<> restore_store(const StoreOptions& options,
+                              port::Disk& disk,
+                              const std::string& file) {
+  Vault no_keys;
+  return restore_store(options, no_keys, disk, file);
+}
 
 inline std::string config_map(const std::string& ns,
                               const std::string& name,

@@ -46,6 +46,31 @@ TEST(Ring, KeepsABurstOfSmallChangesWhileItIsRecent) {
   EXPECT_LE(history.ring.bytes(), history.bounds.bytes / 4);
 }
 
+TEST(Ring, KeepsRecentChangesOfLargeObjectsWhereItHasRoomForThem) {
+  History history;
+  history.ring = Ring({.large_bytes = size_t{6} << 20});
+  history.write(api::kNode, 7, size_t{1} << 20);
+  EXPECT_TRUE(history.reaches(0, api::kNode));
+  history.write(api::kNode, 1, size_t{1} << 20);
+  EXPECT_FALSE(history.reaches(0, api::kNode));
+  EXPECT_TRUE(history.reaches(1, api::kNode));
+  history.ring.trim(history.now + history.bounds.recent_age + seconds(1));
+  EXPECT_LE(history.ring.bytes(), history.bounds.bytes);
+}
+
+TEST(Ring, KeepsRecentChangesOfLargeObjectsBesideAFullHistory) {
+  History history;
+  history.ring = Ring({.large_bytes = size_t{6} << 20});
+  for (const api::Kind* kind : {&api::kNamespace, &api::kPersistentVolume, &api::kStorageClass})
+    history.write(*kind, 5000, 20);
+  history.now = history.now + history.bounds.recent_age + seconds(1);
+  history.ring.trim(history.now);
+  ASSERT_FALSE(history.reaches(0, api::kNamespace));
+  const uint64_t listed = history.version;
+  history.write(api::kNode, 5, size_t{1} << 20);
+  EXPECT_TRUE(history.reaches(listed, api::kNode));
+}
+
 TEST(Ring, CopiesWhatRemainsOfABurstAndKeepsObjectsShared) {
   History history;
   std::vector<api::ObjectRef> objects(1);
