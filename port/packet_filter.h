@@ -4,6 +4,7 @@
 // (ARCHITECTURE D8).
 #pragma once
 
+#include <algorithm>
 #include <compare>
 #include <cstdint>
 #include <optional>
@@ -66,6 +67,10 @@ struct Ruleset {
   std::optional<Ip> loopback_source = {};
   std::vector<Cidr> added_pod_cidrs = {};  // They count as pod_cidr.
 
+  const VirtualService* service_at(const VirtualPort& at) const {
+    const auto found = std::ranges::lower_bound(services, at, {}, &VirtualService::at);
+    return found != services.end() && found->at == at ? &*found : nullptr;
+  }
   bool is_pod_address(const Ip& address) const {
     bool is_inside = pod_cidr.contains(address);
     for (const Cidr& added : added_pod_cidrs)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "port/linux/loop.h"
 
-#include <algorithm>
 #include <ctime>
 #include <utility>
 

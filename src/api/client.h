@@ -25,6 +25,10 @@ struct Key {
   friend auto operator<=>(const Key&, const Key&) = default;
 };
 
+inline Key key_of(const Object& object) {
+  return {&object.kind(), std::string(object.ns()), std::string(object.name())};
+}
+
 class Visitor {
  public:
   virtual bool visit(const ObjectRef& object) = 0;  // false: stop

@@ -187,6 +187,7 @@ Result<LabelSelector> LabelSelector::parse(std::string_view text) {
 LabelSelector LabelSelector::from_map(json::Node map) {
   LabelSelector selector;
   selector.never_ = !map;
+  selector.requirements_.reserve(map.size());
   for (json::Node label : map) {
     selector.requirements_.push_back(
         {std::string(label.key()), Operator::kIn, {std::string(label.string())}});
@@ -195,6 +196,7 @@ LabelSelector LabelSelector::from_map(json::Node map) {
 }
 
 LabelSelector LabelSelector::from_object(json::Node object) {
+  if (object.first().is_string()) return from_map(object);
   LabelSelector selector = from_map(object["matchLabels"]);
   selector.never_ = !object;
   for (json::Node expression : object["matchExpressions"]) {
@@ -220,6 +222,22 @@ LabelSelector LabelSelector::from_object(json::Node object) {
     selector.requirements_.push_back(std::move(requirement));
   }
   return selector;
+}
+
+bool LabelSelector::selects(json::Node object, json::Node labels) {
+  for (const json::Node wanted : object["matchLabels"]) {
+    const json::Node label = labels[wanted.key()];
+    if (!label || label.string() != wanted.string()) return false;
+  }
+  for (const json::Node expression : object["matchExpressions"]) {
+    const json::Node label = labels[expression["key"].string()];
+    json::Node value = label ? expression["values"].first() : json::Node();
+    while (value && value.string() != label.string())
+      value = value.next();
+    const std::string_view op = expression["operator"].string();
+    if (op != (value ? "In" : "NotIn") && op != (label ? "Exists" : "DoesNotExist")) return false;
+  }
+  return static_cast<bool>(object);
 }
 
 bool LabelSelector::matches(json::Node labels) const {
@@ -264,36 +282,22 @@ std::vector<std::span<const std::string>> LabelSelector::required_values() const
 }
 
 std::string LabelSelector::text() const {
-  std::vector<std::string> parts;
-  for (const Requirement& r : requirements_) {
-    const bool single = r.values.size() == 1;
-    const std::string values = joined(r.values);
-    switch (r.op) {
-      case Operator::kIn:
-        parts.push_back(single ? join({r.key, "=", values}) : join({r.key, " in (", values, ")"}));
-        break;
-      case Operator::kNotIn:
-        parts.push_back(single ? join({r.key, "!=", values})
-                               : join({r.key, " notin (", values, ")"}));
-        break;
-      case Operator::kExists:
-        parts.push_back(r.key);
-        break;
-      case Operator::kAbsent:
-        parts.push_back(join({"!", r.key}));
-        break;
-      case Operator::kGreater:
-        parts.push_back(join({r.key, ">", values}));
-        break;
-      case Operator::kLess:
-        parts.push_back(join({r.key, "<", values}));
-        break;
+  std::vector<const Requirement*> sorted;
+  for (const Requirement& requirement : requirements_)
+    sorted.push_back(&requirement);
+  sort(sorted, [](const Requirement* a, const Requirement* b) { return a->key < b->key; });
+  constexpr std::string_view kSigns[] = {"=", "!=", "", "", ">", "<"};  // by Operator
+  std::string out;
+  for (const Requirement* r : sorted) {
+    out += join({out.empty() ? "" : ",", r->op == Operator::kAbsent ? "!" : "", r->key});
+    if (r->op == Operator::kExists || r->op == Operator::kAbsent) continue;
+    if (r->values.size() == 1) {
+      out += join({kSigns[static_cast<size_t>(r->op)], r->values[0]});
+    } else {
+      out += join({r->op == Operator::kIn ? " in (" : " notin (", joined(r->values), ")"});
     }
   }
-  sort(parts, [](const std::string& a, const std::string& b) {
-    return a.substr(a[0] == '!' ? 1 : 0) < b.substr(b[0] == '!' ? 1 : 0);
-  });
-  return joined(parts);
+  return out;
 }
 
 }  // namespace coracle::api

@@ -28,6 +28,12 @@ inline bool may_use_pool(json::Node service) {
   return is_balanced_by_nodes(service) && service["spec"]["loadBalancerClass"].string().empty();
 }
 
+inline bool needs_node_ports(json::Node spec) {
+  const std::string_view type = spec["type"].string();
+  return type == "NodePort" ||
+         (type == "LoadBalancer" && spec["allocateLoadBalancerNodePorts"].boolean(true));
+}
+
 // It has a healthCheckNodePort.
 inline bool has_health_check(json::Node spec) {
   return spec["type"].string() == "LoadBalancer" &&

@@ -451,8 +451,7 @@ void State::list_related_keys(Related group, const Key* after, KeyVisitor& visit
     Search(Related wanted, KeyVisitor& to) : group(wanted), visitor(to) {}
     bool visit(const ObjectRef& object) override {
       if (std::ranges::count(relations_of(*object), group) > 0)
-        found[object->key()] = {&object->kind(), std::string(object->ns()),
-                                std::string(object->name())};
+        found[object->key()] = api::key_of(*object);
       return true;
     }
     void on_unreadable(std::string_view key) override { visitor.on_unreadable(key); }

@@ -18,10 +18,11 @@ class LabelSelector {
   LabelSelector() = default;  // matches everything
   static Result<LabelSelector> parse(
       std::string_view text);  // "a=b,c!=d,e in (f,g),h,!i"; 400 if malformed
-  static LabelSelector from_object(
-      json::Node selector);  // metav1.LabelSelector; null Node: matches nothing
-  static LabelSelector from_map(
-      json::Node map);                    // Service.spec.selector; null Node: matches nothing
+  // Of a metav1.LabelSelector or a plain map of labels. A null Node matches nothing.
+  static LabelSelector from_object(json::Node object);
+  static LabelSelector from_map(json::Node map);
+  // As from_object(object).matches(labels) for a metav1.LabelSelector, but it allocates nothing.
+  static bool selects(json::Node object, json::Node labels);
   bool matches(json::Node labels) const;  // metadata.labels; may be a null Node
   bool empty() const { return requirements_.empty() && !never_; }
   bool matches_nothing() const { return never_; }
@@ -48,6 +49,7 @@ class FieldSelector {
   static Result<FieldSelector> parse(const Kind& kind, std::string_view text);
   bool matches(json::Node object) const;
   bool empty() const { return terms_.empty(); }
+  size_t size() const { return terms_.size(); }
   // The value required of `label` by an equality, empty if there is none: lets a LIST become a GET.
   std::string_view required(std::string_view label) const;
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/certificate_signers.h"
+#include "api/crd/custom_kinds.h"
 #include "apiserver/admission/reviewed_object.h"
 #include "apiserver/auth/authenticator.h"
 #include "apiserver/auth/rbac.h"
@@ -41,6 +42,14 @@ size_t target_bytes(const http::Request& http) {
   if (bytes <= kUncountedBytesMax) return 0;
   return bytes * kTargetCopies +
          static_cast<size_t>(std::ranges::count(http.query, '&')) * kNodeBytes;
+}
+
+// The first write after a pause parses the schema: as it is stored, and without its descriptions.
+size_t schema_bytes(const api::Kind* kind) {
+  if (kind == nullptr || !kind->is_custom) return 0;
+  const api::ParsedSchema& parsed = api::custom(*kind)->parsed_schema;
+  if (parsed.tree != nullptr) return 0;
+  return estimated_tree_bytes(parsed.text.empty() ? api::custom(*kind)->schema_text : parsed.text);
 }
 
 bool is_stream(const Request& request) {
@@ -96,7 +105,8 @@ Next Charges::reserve() {
     return Next::kDone;
   if (asked.verb == Verb::kList || asked.verb == Verb::kWatch) return Next::kGoOn;
   if (asked.verb == Verb::kGet && !is_stream(asked)) return Next::kGoOn;
-  return request(work_, work_bytes());
+  schema_bytes_ = schema_bytes(asked.kind);
+  return request(work_, work_bytes() + schema_bytes_);
 }
 
 size_t Charges::work_bytes() const {
@@ -116,7 +126,7 @@ Next Charges::request(budget::Reservation& reservation, size_t bytes) {
 }
 
 void Charges::hold_trees() {
-  const size_t bytes = held_bytes(exchange_.request);
+  const size_t bytes = held_bytes(exchange_.request) + schema_bytes_;
   if (bytes > work_.amount()) work_.force(bytes);
 }
 

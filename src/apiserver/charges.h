@@ -42,6 +42,7 @@ class Charges final : budget::Waiter {
   budget::Reservation place_;
   budget::Reservation work_{budget::Purpose::kWork};
   budget::Reservation stream_;
+  size_t schema_bytes_ = 0;  // the part of work_ for a schema that the request has to parse
 };
 
 }  // namespace coracle::apiserver

@@ -25,6 +25,7 @@ struct Format {
   bool managers = true;   // metadata.managedFields; nodes, whose uplink may be metered, get none
   bool protobuf = false;  // The functions below write JSON, which the caller then encodes.
   friend bool operator==(Format, Format) = default;
+  bool needs_tree() const { return shape == Shape::kTable || shape == Shape::kNetworkView; }
   uint32_t number() const {  // small and distinct, for caches
     return static_cast<uint32_t>(shape) * 6 + static_cast<uint32_t>(include) * 2 +
            (beta ? 1u : 0u) + (managers ? 0u : 24u) + (protobuf ? 48u : 0u);

@@ -4,16 +4,12 @@
 #include "api/kinds/checks.h"
 #include "api/schema/errors.h"
 #include "base/bytes.h"
+#include "http/message.h"
 
 namespace coracle::apiserver {
 namespace {
 
 constexpr size_t kManagerBytesMax = 128;
-
-// apimachinery pkg/runtime Convert_Slice_string_To_bool
-bool truth(std::string_view text) {
-  return !(text == "0" || text == "false" || text == "False");
-}
 
 Error malformed(std::string_view name, std::string_view value) {
   return fail(Code::kBadRequest,
@@ -76,11 +72,11 @@ Result<bool> read_write_option(Request& request, std::string_view name, const st
     TRY(read_manager(value));
     options.field_manager = value;
   } else if (name == "force") {
-    options.force = truth(value);
+    options.force = http::is_true_option(value);
   } else if (name == "gracePeriodSeconds") {
     request.deletion.grace_seconds = TRY(whole(name, value));
   } else if (name == "orphanDependents") {
-    request.deletion.orphan_dependents = truth(value);
+    request.deletion.orphan_dependents = http::is_true_option(value);
   } else if (name == "propagationPolicy") {
     request.deletion.propagation = value;
   } else {
@@ -91,11 +87,11 @@ Result<bool> read_write_option(Request& request, std::string_view name, const st
 
 Result<> read_list_option(Options& options, std::string_view name, const std::string& value) {
   if (name == "watch") {
-    options.watch = truth(value);
+    options.watch = http::is_true_option(value);
   } else if (name == "allowWatchBookmarks") {
-    options.bookmarks = truth(value);
+    options.bookmarks = http::is_true_option(value);
   } else if (name == "sendInitialEvents") {
-    options.send_initial_events = truth(value);
+    options.send_initial_events = http::is_true_option(value);
   } else if (name == "labelSelector") {
     options.label_selector = value;
   } else if (name == "fieldSelector") {

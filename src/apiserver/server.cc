@@ -32,7 +32,6 @@
 #include "apiserver/resources/service_addresses.h"
 #include "apiserver/response.h"
 #include "apiserver/rest/watch.h"
-#include "apiserver/rest/write.h"
 #include "apiserver/status.h"
 #include "apiserver/watch_response.h"
 #include "base/bytes.h"
@@ -276,7 +275,7 @@ ApiServer::State::State(port::Clock& clock,
       drawn(random),
       tokens(clock, random, store, options.token_key_pem),
       authenticator(tokens, store, clock),
-      node_pods(store),
+      node_pods(store, budget.memory),
       rbac(store),
       authorizer(store, node_pods, rbac),
       addresses(store,

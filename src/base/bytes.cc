@@ -13,13 +13,6 @@ constexpr char kHexDigits[] = "0123456789abcdef";
 constexpr char kBase64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 constexpr char kBase64Url[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
 std::string encode64(std::string_view bytes, const char* alphabet, bool padded) {
   std::string out;
   out.reserve((bytes.size() + 2) / 3 * 4);
@@ -73,6 +66,12 @@ std::optional<std::string> decode64(std::string_view text, const char* alphabet)
 
 }  // namespace
 
+int hex_digit(char c) {
+  if (c >= '0' && c <= '9') return c - '0';
+  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
+  return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
+}
+
 std::string hex(std::string_view bytes) {
   std::string out(bytes.size() * 2, '\0');
   char* to = out.data();
@@ -125,6 +124,11 @@ void put_u32(std::string& out, uint32_t value) {
 void put_u64(std::string& out, uint64_t value) {
   put_u32(out, static_cast<uint32_t>(value));
   put_u32(out, static_cast<uint32_t>(value >> 32));
+}
+
+void put_text(std::string& out, std::string_view text) {
+  put_u32(out, static_cast<uint32_t>(text.size()));
+  out += text;
 }
 
 // Written out, compilers make one load of it: every stored object is summed whenever it is read.

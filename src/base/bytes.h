@@ -15,6 +15,7 @@ namespace coracle {
 // CRC-32C (Castagnoli). `seed` chains: crc32c(b, crc32c(a)) == crc32c(a + b).
 uint32_t crc32c(std::string_view bytes, uint32_t seed = 0);
 
+int hex_digit(char c);  // -1 if it is none
 std::string hex(std::string_view bytes);
 std::optional<std::string> from_hex(std::string_view text);
 std::string base64(std::string_view bytes);  // RFC 4648 section 4, padded
@@ -26,6 +27,7 @@ std::optional<std::string> from_base64url(std::string_view text);
 // Little-endian integers of fixed size, for disk and wire formats.
 void put_u32(std::string& out, uint32_t value);
 void put_u64(std::string& out, uint64_t value);
+void put_text(std::string& out, std::string_view text);  // after its size, as a u32
 uint32_t get_u32(const char* at);
 uint64_t get_u64(const char* at);
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The operators + - * / %, with checked ranges.
-#include <algorithm>
 #include <utility>
 
 #include "cel/evaluation.h"

@@ -11,7 +11,6 @@
 #include "cel/lexer.h"
 #include "cel/library.h"
 #include "cel/time_zones.h"
-#include "cel/words.h"
 
 namespace coracle::cel {
 namespace {

@@ -8,7 +8,6 @@
 
 #include "base/bytes.h"
 #include "cli/cli.h"
-#include "cli/daemon_start.h"
 #include "cli/io/json_output.h"
 #include "cli/trial_container.h"
 #include "control/runtime_version.h"

@@ -58,8 +58,7 @@ std::optional<api::Change> Cache::remove_replaced(const api::Object& successor) 
   const Entry* held = find(successor.kind(), successor.ns(), successor.name());
   if (held == nullptr || held->object->uid() == successor.uid()) return std::nullopt;
   if (!held->is_doubted && held->object->version() >= successor.version()) return std::nullopt;
-  return remove({&successor.kind(), std::string(successor.ns()), std::string(successor.name())},
-                successor.version());
+  return remove(api::key_of(successor), successor.version());
 }
 
 std::optional<api::Change> Cache::remove(const api::Key& key, uint64_t version) {

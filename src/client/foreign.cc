@@ -19,7 +19,7 @@ api::ObjectRef adapt_foreign(const api::ObjectRef& object) {
 void add_bound_volumes(const api::State& state, std::set<api::Key>& wanted) {
   api::for_each(state, api::kPersistentVolumeClaim, {}, [&](const api::ObjectRef& claim) {
     const std::string_view volume = api::skim(claim->text(), {"spec", "volumeName"});
-    const api::Key key{&claim->kind(), std::string(claim->ns()), std::string(claim->name())};
+    const api::Key key = api::key_of(*claim);
     if (!volume.empty() && wanted.contains(key))
       wanted.insert({&api::kPersistentVolume, {}, std::string(volume)});
   });

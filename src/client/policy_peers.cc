@@ -3,7 +3,6 @@
 
 #include "api/network/agent_link.h"
 #include "api/pod/network_view.h"
-#include "base/bytes.h"
 #include "base/log.h"
 #include "client/memory.h"
 #include "port/jobs.h"
@@ -15,10 +14,6 @@ namespace {
 
 constexpr Duration kSavePeersSoon = seconds(1);  // after the first list, and for Namespaces
 constexpr Duration kSavePeersLater = seconds(60);
-
-api::Key key_of_peer(const api::Object& object) {
-  return {&object.kind(), std::string(object.ns()), std::string(object.name())};
-}
 
 void report_peers_saved(const Result<>& saved) {
   if (!saved)
@@ -126,11 +121,11 @@ void PolicyPeers::on_object(Reflector&, api::ObjectRef object) {
   }
   publish(api::is_policy_peer(object->kind(), object->text())
               ? cache_.put(object)
-              : cache_.remove(key_of_peer(*object)));
+              : cache_.remove(api::key_of(*object)));
 }
 
 void PolicyPeers::on_gone(Reflector&, const api::Object& last) {
-  publish(cache_.remove(key_of_peer(last)));
+  publish(cache_.remove(api::key_of(last)));
 }
 
 uint64_t PolicyPeers::checksum_version(const Reflector& from) const {

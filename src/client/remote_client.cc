@@ -7,8 +7,6 @@
 #include "api/device/kinds.h"
 #include "api/network/agent_link.h"
 #include "api/pod/image_policy.h"
-#include "base/bytes.h"
-#include "base/ip.h"
 #include "base/log.h"
 #include "client/foreign.h"
 #include "client/memory.h"
@@ -435,8 +433,7 @@ void RemoteClient::forget_all_but(Reflector& from, uint64_t version) {
     }
     // A read that found nothing has no version of its own.
     const uint64_t until = selection.every.ns > 0 ? 0 : version;
-    tell(cache_.remove({&object->kind(), std::string(object->ns()), std::string(object->name())},
-                       until));
+    tell(cache_.remove(api::key_of(*object), until));
   }
 }
 

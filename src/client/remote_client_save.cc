@@ -49,7 +49,7 @@ void RemoteClient::plan_save(const api::Change& change) {
 // For a Pod that is still held, the object is saved when that Pod is.
 bool RemoteClient::is_needed_offline(const api::Object& object) const {
   if (api::is_image_policy(object)) return true;
-  const api::Key key{&object.kind(), std::string(object.ns()), std::string(object.name())};
+  const api::Key key = api::key_of(object);
   return std::ranges::any_of(needs_.by_pod(), [&](const auto& pod) {
     return pod.second.contains(key) && !unsaved_pods_.contains(pod.first) &&
            cache_.get(api::kPod, pod.first.first, pod.first.second);

@@ -6,7 +6,6 @@
 
 #include "api/monitoring/certificate_metrics.h"
 #include "base/backoff.h"
-#include "base/bytes.h"
 #include "base/log.h"
 #include "client/answer.h"
 #include "cluster/node_identity.h"

@@ -28,10 +28,6 @@ constexpr Duration kCacheRestWithin = minutes(10);
 constexpr size_t kCachedPodBytesMax = size_t{4} << 20;  // with what the Pods refer to
 constexpr size_t kCachedNetworkBytesMax = size_t{1} << 20;
 
-api::Key cache_key(const api::Object& object) {
-  return {&object.kind(), std::string(object.ns()), std::string(object.name())};
-}
-
 bool is_network_kind(const api::Kind& kind) {
   return &kind == &api::kNode || &kind == &api::kService || &kind == &api::kEndpointSlice ||
          &kind == &api::kServiceCIDR;
@@ -93,7 +89,7 @@ void NodeCache::on_standing() {
   is_active_ = is_outdated_ = true;
   api::for_each_related(context_.store, api::relevant_pods_on(context_.store, node_name_),
                         [&](const api::ObjectRef& pod) {
-                          if (api::node_of(*pod) == node_name_) pods_.insert(cache_key(*pod));
+                          if (api::node_of(*pod) == node_name_) pods_.insert(api::key_of(*pod));
                         });
   timer_.save_within(kCachePodsWithin);
 }
@@ -106,10 +102,10 @@ void NodeCache::on_change(const api::Change& change) {
   if (&kind == &api::kPod) {
     if (api::node_of(object) != node_name_) return;
     if (pods_.size() >= api::kCrowdedNodePods && !api::has_a_place(object) &&
-        !pods_.contains(cache_key(object)))
+        !pods_.contains(api::key_of(object)))
       return;
-    const bool is_new = pods_.insert(cache_key(object)).second;
-    if (change.type == api::ChangeType::kDeleted) pods_.erase(cache_key(object));
+    const bool is_new = pods_.insert(api::key_of(object)).second;
+    if (change.type == api::ChangeType::kDeleted) pods_.erase(api::key_of(object));
     const api::Change own =
         is_new && change.type == api::ChangeType::kModified
             ? api::Change{api::ChangeType::kAdded, change.version, {}, change.after}
@@ -123,7 +119,7 @@ void NodeCache::on_change(const api::Change& change) {
     if (&kind == &api::kNode && client::is_same_work(change)) return;
     if (&kind != &api::kNode || object.name() != node_name_) delay = kCacheRestWithin;
   } else if (&kind != &api::kNetworkPolicy && !api::is_image_policy(object) &&
-             (needs_.empty() || !needs_.contains(cache_key(object)))) {
+             (needs_.empty() || !needs_.contains(api::key_of(object)))) {
     return;
   }
   is_outdated_ = true;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "control/health.h"
 
-#include <algorithm>
-
 #include "base/bytes.h"
 #include "base/error_reason.h"
 #include "json/tree.h"

@@ -65,11 +65,6 @@ std::string outcome_lines(std::string_view verb, const node::ImageOutcome& outco
 
 }  // namespace
 
-void ImageControl::close() {
-  requests_.clear();
-  images_ = nullptr;
-}
-
 bool is_image_command(const std::vector<std::string>& words) {
   return asks_for_json(words, "image ls") || (words.size() >= 2 && words[0] == "image");
 }

@@ -22,7 +22,6 @@ class ImageControl final : node::ImageTaskListener {
   explicit ImageControl(ControlReplies& replies) : replies_(replies) {}
 
   void open(node::NodeImages& images) { images_ = &images; }
-  void close();  // before the images are destroyed
   bool take(uint64_t token, const std::vector<std::string>& words);  // false: not about images
 
  private:

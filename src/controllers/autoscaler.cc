@@ -26,9 +26,7 @@ std::optional<api::LabelSelector> read_selector(json::Node selector) {
     auto parsed = api::LabelSelector::parse(selector.string());
     return parsed ? std::optional(std::move(*parsed)) : std::nullopt;
   }
-  const bool structured = selector["matchLabels"] || selector["matchExpressions"];
-  return structured ? api::LabelSelector::from_object(selector)
-                    : api::LabelSelector::from_map(selector);
+  return api::LabelSelector::from_object(selector);
 }
 
 std::optional<api::LabelSelector> selector_of_target(const api::State& state,

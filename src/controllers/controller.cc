@@ -60,10 +60,7 @@ void wake_selectors_of(const api::Kind& kind,
     api::for_each_related(state, group, [&](const api::ObjectRef& each) {
       json::Tree tree;
       const json::Node selector = api::parse_part(*each, {"spec", "selector"}, tree);
-      if (matches_labels(&kind == &api::kReplicationController
-                             ? api::LabelSelector::from_map(selector)
-                             : api::LabelSelector::from_object(selector),
-                         object))
+      if (matches_labels(api::LabelSelector::from_object(selector), object))
         keys.insert({&kind, std::string(each->ns()), std::string(each->name())});
     });
   }

@@ -15,6 +15,7 @@
 #include "controllers/read_ahead.h"
 #include "controllers/rows.h"
 #include "controllers/skim.h"
+#include "json/query.h"
 
 namespace coracle::controllers {
 
@@ -57,13 +58,6 @@ bool has_unreadable_dependent(const api::State& state, std::string_view uid) {
   } search;
   api::list_related(state, api::related(api::Relation::kOwner, {uid}), search);
   return search.found;
-}
-
-json::Node owner_reference(json::Node object, std::string_view uid) {
-  for (const json::Node reference : object["metadata"]["ownerReferences"]) {
-    if (reference["uid"].string() == uid) return reference;
-  }
-  return {};
 }
 
 enum class OwnerState : uint8_t { kThere, kGone, kWaitsForDependents, kUnknown, kMisplaced };
@@ -230,7 +224,8 @@ void plan_foreground(const Now& now, const Parsed& owner, api::Plan& plan) {
   const auto blocks = [uid](const api::ObjectRef& dependent) {
     if (dependent->uid() == uid) return false;  // would wait for ever
     json::Tree tree;
-    return owner_reference(parse_head(*dependent, tree), uid)["blockOwnerDeletion"].boolean();
+    const json::Node owners = parse_head(*dependent, tree)["metadata"]["ownerReferences"];
+    return find_by(owners, "uid", uid)["blockOwnerDeletion"].boolean();
   };
   if (!any_dependent(now.state, uid, true, blocks))
     plan.calls.push_back(drop_finalizer(owner, kForeground));
@@ -248,10 +243,6 @@ Result<api::Plan> plan_garbage(const Now& now, const api::Key& key) {
   else
     plan_as_dependent(now, object, plan);
   return plan;
-}
-
-api::Key key_of(const api::Object& object) {
-  return {&object.kind(), std::string(object.ns()), std::string(object.name())};
 }
 
 // Owners that are going may wait for this dependent.

@@ -75,12 +75,6 @@ const api::Kind* kind_of(json::Node reference) {
   return kind == nullptr ? nullptr : &api::stored_kind(*kind);
 }
 
-json::Node at_path(json::Node object, std::string_view path) {
-  for (const std::string_view step : split(path, '.'))
-    object = object[step];
-  return object;
-}
-
 bool is_controlled_by(json::Node object, std::string_view uid) {
   return !uid.empty() && controller_of(object)["uid"].string() == uid;
 }
@@ -201,7 +195,7 @@ api::Call eviction_call(const api::Object& pod) {
 api::Call delete_call(const api::Object& object) {
   api::Call call;
   call.verb = api::CallVerb::kDelete;
-  call.key = {&object.kind(), std::string(object.ns()), std::string(object.name())};
+  call.key = api::key_of(object);
   call.expected_uid = std::string(object.uid());
   call.propagation = api::Propagation::kBackground;
   return call;

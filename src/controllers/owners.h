@@ -12,6 +12,7 @@
 #include "api/relations.h"
 #include "api/selector.h"
 #include "base/search.h"
+#include "json/query.h"
 #include "json/tree.h"
 
 namespace coracle::controllers {
@@ -29,7 +30,6 @@ Parsed parse(const api::ObjectRef& object);
 
 // The kind that a reference tells by apiVersion and kind; null: it is not served.
 const api::Kind* kind_of(json::Node reference);
-json::Node at_path(json::Node object, std::string_view path);  // "spec.replicas"
 
 using api::controller_of;
 bool is_controlled_by(json::Node object, std::string_view uid);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/node_network.h"
 
-#include "base/bytes.h"
 #include "network/api/links.h"
 #include "network/api/vip_annotations.h"
 #include "port/linux/wireguard/wireguard.h"

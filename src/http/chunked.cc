@@ -16,13 +16,6 @@ constexpr size_t kLenientSizeDigitsMax = 16;
 constexpr size_t kTrailerBytesMax = 8 * 1024;
 constexpr size_t kSizeDigitsMax = 8;  // 4 GiB: far above every bound on bodies, far below 64 bits
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
 }  // namespace
 
 ChunkedDecoder::Step ChunkedDecoder::next(std::string_view& input, std::string_view& data) {

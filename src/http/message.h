@@ -44,6 +44,9 @@ struct Request {
 
 // "a=1&b=%20" -> {{"a","1"},{"b"," "}}; '+' is a space. Broken escapes are kept as they are.
 std::vector<std::pair<std::string, std::string>> parse_query(std::string_view query);
+inline bool is_true_option(std::string_view value) {  // as apimachinery reads a query's value
+  return value != "0" && value != "false" && value != "False";
+}
 std::string percent_encode(std::string_view text);
 
 }  // namespace coracle::http

@@ -25,12 +25,6 @@ char lower(char c) {
   return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
 }
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  const char small = lower(c);
-  return small >= 'a' && small <= 'f' ? small - 'a' + 10 : -1;
-}
-
 // The byte that "%41" at `at` stands for; -1 if that is no escape.
 int escape_at(std::string_view text, size_t at) {
   if (at + 2 >= text.size()) return -1;

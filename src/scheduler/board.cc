@@ -405,8 +405,7 @@ std::optional<api::LabelSelector> Board::selector_of_controller(const Shape& sha
     json::Tree tree;
     const auto selector = tree.parse(api::skim_value(object->text(), {"spec", "selector"}));
     if (!selector) return std::nullopt;
-    return kind == &api::kReplicationController ? api::LabelSelector::from_map(*selector)
-                                                : api::LabelSelector::from_object(*selector);
+    return api::LabelSelector::from_object(*selector);
   }
   return std::nullopt;
 }

@@ -6,7 +6,6 @@
 #include <tuple>
 
 #include "api/relations.h"
-#include "base/bytes.h"
 #include "base/sort.h"
 
 namespace coracle::scheduler {
@@ -100,7 +99,7 @@ class Search {
       json::Tree tree;
       const json::Node budget = object->parse(tree);
       if (object->ns() != pod.name.ns || budget["status"]["disruptedPods"][pod.name.name] ||
-          !api::LabelSelector::from_object(budget["spec"]["selector"]).matches(pod.shape->labels))
+          !api::LabelSelector::selects(budget["spec"]["selector"], pod.shape->labels))
         return;
       if (++spent[std::string(object->key())] > budget["status"]["disruptionsAllowed"].integer())
         violates = true;

@@ -57,7 +57,7 @@ bool any_matches(const std::vector<NodeTerm>& terms, const NodeOffer& node) {
 api::Call patch(const api::Object& object, json::Node body) {
   api::Call call;
   call.verb = api::CallVerb::kMergePatch;
-  call.key = {&object.kind(), std::string(object.ns()), std::string(object.name())};
+  call.key = api::key_of(object);
   call.body = json::write(body);
   call.expected_version = object.version();
   call.expected_uid = std::string(object.uid());

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/pieces.h"
 #include "budget/budget.h"
+#include "http/message.h"
 
 namespace coracle::streams {
 namespace {
@@ -11,16 +12,12 @@ namespace {
 constexpr size_t kSessionBytes = 128 * 1024;
 constexpr size_t kParameterBytes = 64;  // as a word of the command
 
-bool truth(std::string_view text) {
-  return !(text == "0" || text == "false" || text == "False");
-}
-
 // kube-apiserver names the streams differently when it asks a kubelet.
 void read_kubelet_streams(std::string_view query, api::PodCommand& command) {
   for (const auto& [name, value] : http::parse_query(query)) {
-    if (name == "input") command.input = truth(value);
-    if (name == "output") command.output = truth(value);
-    if (name == "error") command.error = truth(value) && !command.terminal;
+    if (name == "input") command.input = http::is_true_option(value);
+    if (name == "output") command.output = http::is_true_option(value);
+    if (name == "error") command.error = http::is_true_option(value) && !command.terminal;
   }
 }
 
@@ -31,10 +28,10 @@ api::PodCommand read_command(std::string_view query) {
   for (const auto& [name, value] : http::parse_query(query)) {
     if (name == "container") command.container = value;
     if (name == "command") command.words.push_back(value);
-    if (name == "stdin") command.input = truth(value);
-    if (name == "stdout") command.output = truth(value);
-    if (name == "stderr") command.error = truth(value);
-    if (name == "tty") command.terminal = truth(value);
+    if (name == "stdin") command.input = http::is_true_option(value);
+    if (name == "stdout") command.output = http::is_true_option(value);
+    if (name == "stderr") command.error = http::is_true_option(value);
+    if (name == "tty") command.terminal = http::is_true_option(value);
   }
   if (command.terminal) command.error = false;
   return command;

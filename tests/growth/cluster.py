@@ -105,7 +105,8 @@ class Daemon:
 
     def check_alive(self, symbols):
         if state_of(self.pid) in ("", "Z", "X"):
-            how = "ran out of memory" if self.oom_kills() > self.earlier_kills else f"died ({read(self.directory + '/log')[-400:]!r})"
+            lines = read(self.directory + "/log").splitlines()[:-4:-1]
+            how = "ran out of memory" if self.oom_kills() > self.earlier_kills else f"died (last log line first: {lines})"
             raise Broken(f"the {self.role} {how} with a heap of {self.heap() >> 20} MiB ({self.cost(symbols).busiest()})")
 
     def oom_kills(self):
@@ -175,6 +176,18 @@ class Cluster:
                 self.check_alive()
                 if is_last or isinstance(error, TimeoutError):
                     raise Broken(f"no answer: {error!r}") from error
+
+    def first_event(self, path, headers):
+        """Opens a watch on a connection of its own, and closes it after one event."""
+        self.step = f"WATCH {path[:100]}"
+        with contextlib.closing(http.client.HTTPSConnection(SERVER, 6443, timeout=PATIENCE_SECONDS, context=self.tls())) as connection:
+            try:
+                connection.request("GET", path, headers=headers)
+                return connection.getresponse().readline()
+            except (OSError, http.client.HTTPException) as error:
+                time.sleep(0.2)
+                self.check_alive()
+                raise Broken(f"no event: {error!r}") from error
 
     def get(self, path):
         answer = self.request("GET", path)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What the schemas do not say: values that are valid, and that make the cluster act on an object.
 
-In each copy of an item, %i becomes another number, %before the number of the item before it, "%port" another integer and
-%address another IP address. %node is the node that runs the case's Pods."""
+In each copy of an item, %i becomes another number, %before the number of the item before it, "%port" another port above
+those of replicated claims, and %address another IP address. %node is the node that runs the case's Pods."""
 import base64
 import functools
 import re

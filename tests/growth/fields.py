@@ -115,7 +115,7 @@ def numbered(text, index):
     text = text.replace("%i", f"{number:06}")
     if "%" not in text:
         return text
-    return (text.replace("%before", f"{(index - 1) * 7919 % 999_983:06}").replace('"%port"', str(1024 + index * 7919 % 64_499))
+    return (text.replace("%before", f"{(index - 1) * 7919 % 999_983:06}").replace('"%port"', str(8192 + index * 7919 % 57_331))
             .replace("%address", f"10.{100 + (number >> 16)}.{number >> 8 & 255}.{number & 255}"))
 
 

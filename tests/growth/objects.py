@@ -263,7 +263,7 @@ class Subject:
         self.cluster.wait_for("the object to be deleted", lambda: all([is_gone(each) for each in [url, *leftovers()]]), 60)
 
     def live(self, sizes, repairs):
-        """Creates, uses, changes, applies, prints and deletes the object. Returns how far it came."""
+        """Creates, watches, uses, changes, prints, lists, applies and deletes the object. Returns how far it came."""
         answer = self.create(sizes, repairs)
         if answer.status >= 300:
             named_limit(answer)
@@ -273,10 +273,12 @@ class Subject:
             return "running"
         url = f"{self.kind.url}/{metadata['name']}"
         self.cluster.end_step()
+        self.cluster.first_event(f"{self.kind.url}?watch=1&timeoutSeconds=5&resourceVersion={int(metadata['resourceVersion']) - 1}", TABLE)
         progress = self.use(url)
         self.cluster.request("PATCH", url, {"metadata": {"labels": {"changed": "yes"}}}, MERGE)
         self.cluster.end_step()
         if self.cluster.request("GET", url, headers=TABLE).status == 200:
+            self.cluster.request("GET", self.kind.url, headers=TABLE)
             self.cluster.request("PATCH", url + "?fieldManager=applier&force=true", self.text(sizes, repairs),
                                  {"Content-Type": "application/apply-patch+yaml"})
         self.cluster.wait_until_idle()

@@ -48,11 +48,8 @@ bool is_stale(const port::Ruleset& ruleset, std::string_view key, std::string_vi
                              static_cast<port::Transport>(static_cast<uint8_t>(key[2 * bytes])),
                              port_at(key, 2 * bytes + 4)};
   const port::Backend backend{*Ip::of(data.substr(0, bytes)), port_at(data, bytes)};
-  const auto& services = ruleset.services;
-  const auto service = std::lower_bound(
-      services.begin(), services.end(), at,
-      [](const port::VirtualService& s, const port::VirtualPort& wanted) { return s.at < wanted; });
-  if (service == services.end() || service->at != at || service->affinity_seconds == 0) return true;
+  const port::VirtualService* service = ruleset.service_at(at);
+  if (service == nullptr || service->affinity_seconds == 0) return true;
   // The node itself is taken for one from outside: it may have to choose again.
   const bool pod = ruleset.is_pod_address(*Ip::of(key.substr(0, bytes)));
   const std::vector<port::Backend>& backends = pod ? service->for_inside() : service->backends;

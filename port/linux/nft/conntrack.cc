@@ -83,27 +83,19 @@ Flow flow_of(const nlattr* original, const nlattr* reply, const nlattr* status) 
   return flow;
 }
 
-const port::VirtualService* find(const port::Ruleset& ruleset, const port::VirtualPort& at) {
-  const auto& services = ruleset.services;
-  const auto service = std::lower_bound(
-      services.begin(), services.end(), at,
-      [](const port::VirtualService& s, const port::VirtualPort& wanted) { return s.at < wanted; });
-  return service != services.end() && service->at == at ? &*service : nullptr;
-}
-
 bool is_stale(const port::Ruleset& ruleset, const Flow& flow) {
   const auto leads_there = [&flow](const port::VirtualService& service) {
     return std::ranges::any_of(
         std::array{&service.backends, &service.inside, &service.draining},
         [&flow](const auto* list) { return std::ranges::binary_search(*list, flow.answers); });
   };
-  const port::VirtualService* target = find(ruleset, flow.to);
+  const port::VirtualService* target = ruleset.service_at(flow.to);
   const port::VirtualPort node_port{family_of(ruleset.pod_cidr).any, flow.to.transport,
                                     flow.to.port};
   if (flow.protocol != IPPROTO_UDP) {
     if (target != nullptr && target->resets_connections) return !leads_there(*target);
     // The client's next SYN then chooses again. Without a backend it would be refused instead.
-    if (target == nullptr) target = find(ruleset, node_port);
+    if (target == nullptr) target = ruleset.service_at(node_port);
     return !flow.is_answered && flow.led && flow.answers.address != flow.to.address &&
            target != nullptr && !target->for_inside().empty() && !leads_there(*target);
   }
@@ -113,7 +105,7 @@ bool is_stale(const port::Ruleset& ruleset, const Flow& flow) {
   if (flow.led && (end == flow.to.address || !ruleset.is_pod_address(end))) return false;
   // What is not led began before its port was: a device that never pauses would go on in vain for
   // ever. Flows past this node to the same port look alike, and do not miss their entries.
-  const port::VirtualService* service = find(ruleset, node_port);
+  const port::VirtualService* service = ruleset.service_at(node_port);
   return service != nullptr ? !leads_there(*service) : flow.led;
 }
 

@@ -129,14 +129,19 @@ class Validation {
     for (const json::Node each : list) {
       if (!cost_.take(1) || (!value.is_null() && json::equal(each, value))) return;
     }
+    constexpr size_t kShownEnumBytesMax = 8192;
     std::string names;
     for (const json::Node each : list) {
       if (!names.empty()) names += "|";
       names += each.is_string() ? std::string(each.string()) : json::write(each);
+      if (names.size() > kShownEnumBytesMax) break;
     }
     blocking_ = true;
     cost_.take(names.size() / 4);
-    errors_.not_supported(path, value, names);
+    if (names.size() <= kShownEnumBytesMax) return errors_.not_supported(path, value, names);
+    errors_.invalid(path, value,
+                    join({"must be one of the ", std::to_string(list.size()),
+                          " values of the enum in its schema"}));
   }
 
   void check_number(json::Node schema, json::Node value, std::string_view path) {

@@ -17,15 +17,6 @@ std::string joined_members(json::Node list, std::string_view member) {
 
 }  // namespace
 
-json::Node at_path(json::Node object, std::string_view path) {
-  while (!path.empty() && object) {
-    const size_t dot = path.find('.');
-    object = object[path.substr(0, dot)];
-    path.remove_prefix(dot == std::string_view::npos ? path.size() : dot + 1);
-  }
-  return object;
-}
-
 std::string time_since(json::Node time, Wall now) {
   const std::optional<Wall> at = parse_rfc3339(time.string());
   return at ? human_duration(now - *at) : "<unknown>";
@@ -74,11 +65,13 @@ void template_images_cell(json::Node object, Wall, json::Writer& out) {
   out.value(joined_members(object["spec"]["template"]["spec"]["containers"], "image"));
 }
 
-void label_selector_cell(json::Node object, Wall, json::Writer& out) {
-  const json::Node selector = object["spec"]["selector"];
-  if (!selector) return out.value("<none>");
+void write_selector(json::Node selector, json::Writer& out) {
   const std::string text = LabelSelector::from_object(selector).text();
-  out.value(text.empty() ? std::string("<none>") : text);
+  out.value(text.empty() ? std::string_view("<none>") : text);
+}
+
+void label_selector_cell(json::Node object, Wall, json::Writer& out) {
+  write_selector(object["spec"]["selector"], out);
 }
 
 }  // namespace coracle::api

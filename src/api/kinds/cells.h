@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "api/kind.h"
+#include "json/query.h"
 
 namespace coracle::api {
 
@@ -29,7 +30,6 @@ struct PathText {
       text[at] = path[at];
   }
 };
-json::Node at_path(json::Node object, std::string_view path);
 template <PathText kPath>
 void text_at(json::Node object, Wall, json::Writer& out) {
   out.value(at_path(object, kPath.text).string());
@@ -63,6 +63,7 @@ inline constexpr Column kAgeColumn{
 // Of objects with a Pod template under spec.template.
 void template_containers_cell(json::Node object, Wall now, json::Writer& out);
 void template_images_cell(json::Node object, Wall now, json::Writer& out);
+void write_selector(json::Node selector, json::Writer& out);
 void label_selector_cell(json::Node object, Wall now, json::Writer& out);  // spec.selector
 inline constexpr Column kTemplateContainersColumn{.name = "Containers",
                                                   .cell = template_containers_cell,

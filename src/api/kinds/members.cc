@@ -69,6 +69,10 @@ void Members::forbid(std::string_view name, std::string_view detail) const {
   if (object_[name]) errors_.forbidden(field(path_, name), detail);
 }
 
+void start_with_empty_status(json::Node object, json::Node old) {
+  if (!old) object.object("status").clear();
+}
+
 void check_path_segment(json::Node value, std::string_view path, Errors& errors) {
   const std::string_view name = value.string();
   if (name == "." || name == "..") errors.invalid(path, value, join({"may not be '", name, "'"}));

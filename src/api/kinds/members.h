@@ -39,6 +39,8 @@ class Members {
   Errors& errors_;
 };
 
+void start_with_empty_status(json::Node object, json::Node old);  // for Kind::prepare
+
 // For Members::check, beside those of api/kinds/checks.h.
 void check_path_segment(json::Node value, std::string_view path, Errors& errors);
 void check_label_value(json::Node value, std::string_view path, Errors& errors);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/pod/claims.h"
 
-#include <algorithm>
 #include <set>
 
 #include "api/quantity.h"
 #include "api/relations.h"
 #include "api/selector.h"
+#include "api/skim.h"
 #include "base/bytes.h"
 
 namespace coracle::api {
@@ -68,12 +68,11 @@ std::string default_class(const State& state) {
   std::string newest;
   for_each(state, kStorageClass, {}, [&](const ObjectRef& object) {
     json::Tree tree;
-    const json::Node metadata = object->parse(tree)["metadata"];
-    const json::Node notes = metadata["annotations"];
+    const json::Node notes = parse_part(*object, {"metadata", "annotations"}, tree);
     if (notes["storageclass.kubernetes.io/is-default-class"].string() != "true" &&
         notes["storageclass.beta.kubernetes.io/is-default-class"].string() != "true")
       return;
-    const std::string_view made = metadata["creationTimestamp"].string();
+    const std::string_view made = skim(object->text(), {"metadata", "creationTimestamp"});
     if (!chosen.empty() && made <= newest) return;
     newest = made;
     chosen = object->name();
@@ -135,7 +134,7 @@ bool is_free_for(const Object& object, json::Node volume, json::Node claim) {
   const json::Node selector = claim["spec"]["selector"];
   return !volume["spec"]["claimRef"] && !object.deleting() &&
          volume["status"]["phase"].string() == "Available" && mismatch(volume, claim).empty() &&
-         (!selector || LabelSelector::from_object(selector).matches(volume["metadata"]["labels"]));
+         (!selector || LabelSelector::selects(selector, volume["metadata"]["labels"]));
 }
 
 // None is better than one of just the size that the claim asks for. Of very many it takes the

@@ -37,7 +37,7 @@ std::optional<ListExcess> find_list_excess(json::Node pod_spec) {
   const ListExcess all[] = {
       {"spec.containers", "containers", containers, 256},
       {"spec.containers", "host ports", host_ports, 2048},
-      {"spec.containers", "resource requests and limits", resources, 2048},
+      {"spec.containers", "resource requests and limits", resources, kResourcesPerPodMax},
       {"spec.volumes", "volumes", pod_spec["volumes"].size(), 1024},
       {"spec.volumes", "volumes from claims", claims, kClaimsPerPodMax},
       {"spec.resourceClaims", "resource claims", pod_spec["resourceClaims"].size(),

@@ -14,6 +14,7 @@
 namespace coracle::api {
 
 inline constexpr size_t kClaimsPerPodMax = 64;
+inline constexpr size_t kResourcesPerPodMax = 2048;  // requests and limits
 
 struct ListExcess {
   const char* path;

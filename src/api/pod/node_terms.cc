@@ -2,23 +2,17 @@
 #include "api/pod/node_terms.h"
 
 #include "base/bytes.h"
+#include "json/query.h"
 
 namespace coracle::api {
 
 namespace {
 
-bool is_listed(json::Node values, std::string_view value) {
-  for (const json::Node each : values) {
-    if (each.string() == value) return true;
-  }
-  return false;
-}
-
 bool requirement_matches(json::Node requirement, json::Node value) {
   const std::string_view op = requirement["operator"].string();
   const json::Node values = requirement["values"];
-  if (op == "In") return value && is_listed(values, value.string());
-  if (op == "NotIn") return !value || !is_listed(values, value.string());
+  if (op == "In") return value && has_item(values, value.string());
+  if (op == "NotIn") return !value || !has_item(values, value.string());
   if (op == "Exists") return bool{value};
   if (op == "DoesNotExist") return !value;
   const auto have = parse_signed(value.string());

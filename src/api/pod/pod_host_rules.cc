@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "json/query.h"
 
 namespace coracle::api {
 namespace {
@@ -18,12 +19,6 @@ std::string_view pod_spec_path(const Kind& kind) {
                             &kind == &kDaemonSet || &kind == &kStatefulSet ||
                             &kind == &kReplicationController;
   return has_template ? "spec.template.spec" : "";
-}
-
-json::Node descend(json::Node node, std::string_view path) {
-  for (const std::string_view step : split(path, '.'))
-    node = node[step];
-  return node;
 }
 
 // The field of the Pod spec that puts this sysctl in a namespace of the host; empty if none does.
@@ -43,11 +38,11 @@ std::string_view host_field(json::Node spec, json::Node sysctl) {
 void check_host_sysctls(const Kind& kind, json::Node object, json::Node old, Errors& errors) {
   const std::string_view path = pod_spec_path(kind);
   if (path.empty()) return;
-  const json::Node old_spec = descend(old, path);
+  const json::Node old_spec = at_path(old, path);
   for (const json::Node sysctl : old_spec["securityContext"]["sysctls"]) {
     if (!host_field(old_spec, sysctl).empty()) return;
   }
-  const json::Node spec = descend(object, path);
+  const json::Node spec = at_path(object, path);
   size_t index = 0;
   for (const json::Node sysctl : spec["securityContext"]["sysctls"]) {
     if (const std::string_view shared = host_field(spec, sysctl); !shared.empty()) {

@@ -88,16 +88,14 @@ Result<> admit_ingress_class(Parts& parts, Request& request) {
       ingress["metadata"]["annotations"]["kubernetes.io/ingress.class"])
     return {};
   std::string newest;
-  api::for_each(parts.store, api::kIngressClass, {}, [&](const api::ObjectRef& each) {
-    json::Tree tree;
-    const json::Node metadata = each->parse(tree)["metadata"];
+  constexpr std::string_view kMark = "ingressclass.kubernetes.io/is-default-class";
+  return for_each_consulted(parts, request, api::kIngressClass, kMark, [&](json::Node each) {
+    const json::Node metadata = each["metadata"];
     const std::string_view created = metadata["creationTimestamp"].string();
-    const json::Node mark = metadata["annotations"]["ingressclass.kubernetes.io/is-default-class"];
-    if (mark.string() != "true" || created <= newest) return;
+    if (metadata["annotations"][kMark].string() != "true" || created <= newest) return;
     newest = created;
-    ingress.object("spec").set("ingressClassName", each->name());
+    ingress.object("spec").set("ingressClassName", metadata["name"].string());
   });
-  return {};
 }
 
 // apis/core/validation ValidatePodCreate
@@ -127,10 +125,10 @@ Result<> refuse_reserved_host_ports(Parts& parts, Request& request) {
 Result<> check_time_zone(Parts& parts, Request& request) {
   const std::string_view path =
       request.kind == &api::kCronJob ? "spec.timeZone" : "spec.window.timeZone";
-  const json::Node zone = api::at_path(request.object, path);
+  const json::Node zone = json::at_path(request.object, path);
   const std::string_view name = zone.string();
   const bool well_formed = !name.empty() && name.find('.') == std::string_view::npos;
-  if (parts.disk == nullptr || !well_formed || json::equal(zone, api::at_path(request.old, path)))
+  if (parts.disk == nullptr || !well_formed || json::equal(zone, json::at_path(request.old, path)))
     return {};
   const auto has = [&parts](std::string_view each) {
     const Result<std::string> file = parts.disk->read_file(join({kZoneFolder, each}));
@@ -192,7 +190,7 @@ constexpr AdmissionRule kRules[] = {
 };
 
 Result<> admit_quota(Parts& parts, Request& request) {
-  return parts.quotas.admit(request);
+  return parts.quotas.admit(parts, request);
 }
 
 // A new object must not outlive its namespace or its definition. Webhooks may have taken long, so

@@ -23,7 +23,6 @@
 #include "base/bytes.h"
 #include "base/error_reason.h"
 #include "base/search.h"
-#include "budget/budget.h"
 #include "json/merge.h"
 #include "json/writer.h"
 
@@ -164,10 +163,10 @@ class AdmissionPolicies::Judgement {
         found.push_back(std::move(one));
       return found;
     }
-    const api::LabelSelector selector = api::LabelSelector::from_object(ref["selector"]);
     const auto select = [&](const api::ObjectRef& object) {
       json::Tree tree;
-      if (selector.matches(object->parse(tree)["metadata"]["labels"])) found.push_back(object);
+      const json::Node labels = api::parse_part(*object, {"metadata", "labels"}, tree);
+      if (api::LabelSelector::selects(ref["selector"], labels)) found.push_back(object);
     };
     TRY(api::for_each_guard(parts_.store, *kind, ns, select));
     return found;

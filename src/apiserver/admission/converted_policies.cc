@@ -4,10 +4,8 @@
 #include <algorithm>
 
 #include "api/kinds/admissionregistration/admission_policy.h"
-#include "api/schema/processing.h"
 #include "apiserver/admission/admission_policies.h"
 #include "apiserver/admission/admission_variables.h"
-#include "apiserver/admission/policy_rules.h"
 #include "apiserver/extension/conversion.h"
 #include "apiserver/pipeline.h"
 

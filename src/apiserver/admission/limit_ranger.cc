@@ -5,15 +5,23 @@
 
 #include "api/guards.h"
 #include "api/pod/claims.h"
+#include "api/pod/list_limits.h"
 #include "api/quantity.h"
 #include "api/quota.h"
 #include "apiserver/admission/admission.h"
+#include "apiserver/admission/consulted_objects.h"
 #include "base/bytes.h"
 
 namespace coracle::apiserver {
 namespace {
 
 using Problems = std::vector<std::string>;
+
+constexpr size_t kProblemsMax = 64;  // They multiply with the containers.
+
+void add(Problems& problems, std::string problem) {
+  if (problems.size() < kProblemsMax) problems.push_back(std::move(problem));
+}
 
 Result<> require_readable_ranges(Parts& parts, const Request& request) {
   const Result<> read =
@@ -22,19 +30,19 @@ Result<> require_readable_ranges(Parts& parts, const Request& request) {
 }
 
 template <class F>
-void each_limit(Parts& parts, const Request& request, std::string_view type, F&& f) {
-  api::for_each(parts.store, api::kLimitRange, request.ns, [&](const api::ObjectRef& object) {
-    json::Tree tree;
-    for (const json::Node limit : object->parse(tree)["spec"]["limits"]) {
+Result<> each_limit(Parts& parts, const Request& request, std::string_view type, F&& f) {
+  return for_each_consulted(parts, request, api::kLimitRange, "limits", [&](json::Node range) {
+    for (const json::Node limit : range["spec"]["limits"]) {
       if (limit["type"].string() == type) f(limit);
     }
   });
 }
 
-void fill(json::Node container, std::string_view kind, json::Node defaults) {
+void fill(json::Node container, std::string_view kind, json::Node defaults, size_t& count) {
   for (const json::Node amount : defaults) {
     const json::Node given = container.object("resources").object(kind);
-    if (!given[amount.key()]) given.set(amount.key(), amount);
+    if (!given[amount.key()] && ++count <= api::kResourcesPerPodMax)
+      given.set(amount.key(), amount);
   }
 }
 
@@ -61,9 +69,9 @@ void check_least(json::Node least, json::Node given, std::string_view type, Prob
     const std::string has = given[name] ? text_of(given[name]) : std::string();
     const std::string begin = join({"minimum ", name, " usage per ", type, " is ", wanted});
     if (has.empty()) {
-      problems.push_back(begin + ".  No request is specified");
+      add(problems, begin + ".  No request is specified");
     } else if (comparable(has, wanted) && api::compare_quantities(has, wanted) < 0) {
-      problems.push_back(join({begin, ", but request is ", has}));
+      add(problems, join({begin, ", but request is ", has}));
     }
   }
 }
@@ -79,9 +87,9 @@ void check_most(json::Node most,
     const std::string has = given[name] ? text_of(given[name]) : std::string();
     const std::string begin = join({"maximum ", name, " usage per ", type, " is ", wanted});
     if (has.empty()) {
-      problems.push_back(join({begin, ".  No ", what, " is specified"}));
+      add(problems, join({begin, ".  No ", what, " is specified"}));
     } else if (comparable(has, wanted) && api::compare_quantities(has, wanted) > 0) {
-      problems.push_back(join({begin, ", but ", what, " is ", has}));
+      add(problems, join({begin, ", but ", what, " is ", has}));
     }
   }
 }
@@ -103,12 +111,12 @@ void check_ratio(json::Node ratios,
         join({name, " max limit to request ratio per ", type, " is ", text_of(bound)});
     if (*request == 0 || *limit == 0) {
       const std::string_view what = *request == 0 ? "request" : "limit";
-      problems.push_back(join({begin, ", but no ", what, " is specified or ", what, " is 0"}));
+      add(problems, join({begin, ", but no ", what, " is specified or ", what, " is 0"}));
       continue;
     }
     const double ratio = static_cast<double>(*limit) / static_cast<double>(*request);
     if (ratio * 1000 > static_cast<double>(*most))
-      problems.push_back(join({begin, ", but provided ratio is ", std::to_string(ratio)}));
+      add(problems, join({begin, ", but provided ratio is ", std::to_string(ratio)}));
   }
 }
 
@@ -154,7 +162,7 @@ Result<> admit_limits(Parts& parts, Request& request) {
   TRY(require_readable_ranges(parts, request));
   Problems problems;
   const auto each_container = [&](auto visit) {
-    each_limit(parts, request, "Container", [&](json::Node limit) {
+    return each_limit(parts, request, "Container", [&](json::Node limit) {
       for (std::string_view list : {"initContainers", "containers"}) {
         for (const json::Node container : spec[list]) {
           if (container.is_object()) visit(limit, container);
@@ -164,19 +172,24 @@ Result<> admit_limits(Parts& parts, Request& request) {
   };
   // The defaults of one LimitRange may satisfy the bounds of another.
   if (!resizes) {
-    each_container([](json::Node limit, json::Node container) {
+    size_t count = 0;
+    TRY(each_container([&count](json::Node limit, json::Node container) {
       align(container);
-      fill(container, "limits", limit["default"]);
-      fill(container, "requests", limit["defaultRequest"]);
-    });
+      fill(container, "limits", limit["default"], count);
+      fill(container, "requests", limit["defaultRequest"], count);
+    }));
+    if (count > api::kResourcesPerPodMax)
+      return forbidden(request,
+                       join({"its LimitRanges add more requests and limits than the limit of ",
+                             std::to_string(api::kResourcesPerPodMax)}));
   }
-  each_container([&](json::Node limit, json::Node container) {
+  TRY(each_container([&](json::Node limit, json::Node container) {
     const json::Node resources = container["resources"];
     check_least(limit["min"], resources["requests"], "Container", problems);
     check_most(limit["max"], resources["limits"], "Container", "limit", problems);
     check_ratio(limit["maxLimitRequestRatio"], resources, "Container", problems);
-  });
-  each_limit(parts, request, "Pod", [&](json::Node limit) {
+  }));
+  TRY(each_limit(parts, request, "Pod", [&](json::Node limit) {
     json::Tree tree;
     check_least(limit["min"], total(spec, "requests", limit["min"], tree), "Pod", problems);
     check_most(limit["max"], total(spec, "limits", limit["max"], tree), "Pod", "limit", problems);
@@ -185,19 +198,22 @@ Result<> admit_limits(Parts& parts, Request& request) {
     for (const char* kind : {"requests", "limits"})
       resources.set(kind, total(spec, kind, ratios, tree));
     check_ratio(ratios, resources, "Pod", problems);
-  });
+  }));
   return outcome(request, problems);
 }
 
 Result<> admit_claim_limits(Parts& parts, Request& request) {
+  if (request.old["metadata"]["deletionTimestamp"]) return {};
   const json::Node requests = request.object["spec"]["resources"]["requests"];
-  if (!json::equal(requests, request.old["spec"]["resources"]["requests"]))
-    TRY(require_readable_ranges(parts, request));
   Problems problems;
-  each_limit(parts, request, "PersistentVolumeClaim", [&](json::Node limit) {
+  Result<> read = each_limit(parts, request, "PersistentVolumeClaim", [&](json::Node limit) {
     check_least(limit["min"], requests, "PersistentVolumeClaim", problems);
     check_most(limit["max"], requests, "PersistentVolumeClaim", "request", problems);
   });
+  if (!json::equal(requests, request.old["spec"]["resources"]["requests"])) {
+    TRY(require_readable_ranges(parts, request));
+    if (!read) return read;
+  }
   return outcome(request, problems);
 }
 
@@ -217,8 +233,9 @@ Result<> admit_claim_growth(Parts& parts, Request& request) {
   if (size(request.object) <= size(request.old)) return {};
   const api::ObjectRef found =
       parts.store.get(api::kStorageClass, {}, api::storage_class_of(request.object));
-  json::Tree tree;
-  if (found && found->parse(tree)["allowVolumeExpansion"].boolean()) return {};
+  ConsultedObject consulted;
+  if (found && TRY(consulted.parse(parts, request, *found))["allowVolumeExpansion"].boolean())
+    return {};
   return forbidden(request,
                    "only dynamically provisioned pvc can be resized and the storageclass that "
                    "provisions the pvc must support resize");

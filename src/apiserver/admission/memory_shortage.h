@@ -13,7 +13,7 @@ namespace coracle::apiserver {
 
 class MemoryShortage final {
  public:
-  explicit MemoryShortage(store::Store& store) : store_(store) {
+  explicit MemoryShortage(store::Store& store) {
     subscription_ += store.subscribe({this, &MemoryShortage::on_change});
   }
   MemoryShortage(const MemoryShortage&) = delete;
@@ -28,7 +28,6 @@ class MemoryShortage final {
   bool is_replacement(std::string_view uid) const;
   bool is_exempt(const Request& request) const;
 
-  store::Store& store_;
   std::string problem_;
   // Pods that have left a node during the shortage and were not replaced, by their controller's
   // UID.

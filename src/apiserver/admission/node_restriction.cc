@@ -5,7 +5,6 @@
 #include <map>
 
 #include "api/certificate_signers.h"
-#include "api/credential_records.h"
 #include "api/device/claims.h"
 #include "api/device/kinds.h"
 #include "api/network/attachments.h"

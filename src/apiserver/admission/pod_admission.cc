@@ -8,10 +8,10 @@
 #include "api/quantity.h"
 #include "api/skim.h"
 #include "apiserver/admission/admission.h"
+#include "apiserver/admission/consulted_objects.h"
 #include "apiserver/auth/pod_references.h"
 #include "apiserver/rest/metadata.h"
 #include "base/bytes.h"
-#include "base/search.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -110,30 +110,29 @@ struct Priority {
   std::string preemption = "PreemptLowerPriority";
 };
 
-Priority read_priority(const api::Object& object) {
-  json::Tree tree;
-  const json::Node node = object.parse(tree);
-  return {std::string(object.name()), node["value"].integer(),
+Priority read_priority(json::Node node) {
+  return {std::string(node["metadata"]["name"].string()), node["value"].integer(),
           std::string(node["preemptionPolicy"].string("PreemptLowerPriority"))};
 }
 
 // Without a name the default of the cluster, if one is marked: the lowest of several.
-std::optional<Priority> find_priority(Parts& parts, std::string_view name) {
+Result<Priority> find_priority(Parts& parts, const Request& request, std::string_view name) {
   if (!name.empty()) {
     const api::ObjectRef object = parts.store.get(api::kPriorityClass, {}, name);
-    if (object) return read_priority(*object);
+    ConsultedObject consulted;
+    if (object) return read_priority(TRY(consulted.parse(parts, request, *object)));
     // Known even before their objects are made.
     if (name == "system-cluster-critical") return Priority{std::string(name), 2'000'000'000};
     if (name == "system-node-critical") return Priority{std::string(name), 2'000'001'000};
-    return std::nullopt;
+    return forbidden(request, join({"no PriorityClass with name ", name, " was found"}));
   }
   std::optional<Priority> lowest;
-  api::for_each(parts.store, api::kPriorityClass, {}, [&](const api::ObjectRef& object) {
-    if (!contains(object->text(), "\"globalDefault\":true")) return;
-    Priority each = read_priority(*object);
-    if (!lowest || each.value < lowest->value) lowest = std::move(each);
-  });
-  return lowest ? lowest : Priority{};
+  TRY(for_each_consulted(parts, request, api::kPriorityClass, "\"globalDefault\":true",
+                         [&](json::Node each) {
+                           if (!lowest || each["value"].integer() < lowest->value)
+                             lowest = read_priority(each);
+                         }));
+  return lowest.value_or(Priority{});
 }
 
 }  // namespace
@@ -151,8 +150,8 @@ Result<> admit_service_account(Parts& parts, Request& request) {
     return forbidden(request, join({"error looking up service account ", request.ns, "/", name,
                                     ": serviceaccount \"", name, "\" not found"}));
   }
-  json::Tree tree;
-  const json::Node account = stored->parse(tree);
+  ConsultedObject consulted;
+  const json::Node account = TRY(consulted.parse(parts, request, *stored));
   if (wants_token(spec, account)) {
     const std::string volume = token_volume_name(parts, spec["volumes"]);
     const bool initial = add_token_mounts(spec["initContainers"], volume);
@@ -200,8 +199,8 @@ Result<> admit_runtime_class(Parts& parts, Request& request) {
   const std::string begin = join({"pod rejected: RuntimeClass \"", name, "\" "});
   const api::ObjectRef stored = parts.store.get(api::kRuntimeClass, {}, name);
   if (!stored) return forbidden(request, begin + "not found");
-  json::Tree tree;
-  const json::Node runtime = stored->parse(tree);
+  ConsultedObject consulted;
+  const json::Node runtime = TRY(consulted.parse(parts, request, *stored));
   const std::string_view handler = runtime["handler"].string();
   // Nodes do not read RuntimeClasses: the Pod tells them the handler.
   if (handler != "crun" && handler != "runc")
@@ -284,28 +283,24 @@ Result<> admit_priority(Parts& parts, Request& request) {
     }
     return {};
   }
-  const std::optional<Priority> found = find_priority(parts, spec["priorityClassName"].string());
-  if (!found) {
-    return forbidden(request, join({"no PriorityClass with name ",
-                                    spec["priorityClassName"].string(), " was found"}));
-  }
-  if (const json::Node given = spec["priority"]; given && given.integer() != found->value) {
+  const Priority found = TRY(find_priority(parts, request, spec["priorityClassName"].string()));
+  if (const json::Node given = spec["priority"]; given && given.integer() != found.value) {
     return forbidden(request, "the integer value of priority (" + std::to_string(given.integer()) +
                                   ") must not be provided in pod spec; priority admission "
                                   "controller computed " +
-                                  std::to_string(found->value) +
+                                  std::to_string(found.value) +
                                   " from the given PriorityClass name");
   }
   if (const json::Node given = spec["preemptionPolicy"];
-      given && given.string() != found->preemption) {
+      given && given.string() != found.preemption) {
     return forbidden(request, join({"the string value of PreemptionPolicy (", given.string(),
                                     ") must not be provided in pod spec; priority admission "
                                     "controller computed ",
-                                    found->preemption, " from the given PriorityClass name"}));
+                                    found.preemption, " from the given PriorityClass name"}));
   }
-  if (!found->name.empty()) spec.set("priorityClassName", found->name);
-  spec.set("priority", found->value);
-  spec.set("preemptionPolicy", found->preemption);
+  if (!found.name.empty()) spec.set("priorityClassName", found.name);
+  spec.set("priority", found.value);
+  spec.set("preemptionPolicy", found.preemption);
   return {};
 }
 

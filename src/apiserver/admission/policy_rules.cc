@@ -46,27 +46,35 @@ bool names(json::Node rules,
   return false;
 }
 
+bool selects_all(json::Node selector) {
+  return selector && !selector["matchLabels"].first() && !selector["matchExpressions"].first();
+}
+
+bool selects(json::Node selector, json::Node object) {
+  return api::LabelSelector::selects(selector, object["metadata"]["labels"]);
+}
+
 // Of a Namespace its own labels count; other cluster-scoped objects are never left out.
 bool selects_namespace(Parts& parts, const Request& request, json::Node match) {
-  const api::LabelSelector selector = api::LabelSelector::from_object(match["namespaceSelector"]);
-  if (selector.empty()) return true;
+  const json::Node selector = match["namespaceSelector"];
+  if (selects_all(selector)) return true;
   if (request.kind == &api::kNamespace)
-    return selector.matches((request.object ? request.object : request.old)["metadata"]["labels"]);
+    return selects(selector, request.object ? request.object : request.old);
   const api::ObjectRef ns = parts.store.get(api::kNamespace, {}, request.ns);
   json::Tree tree;
-  return !ns || selector.matches(ns->parse(tree)["metadata"]["labels"]);
+  return !ns || selects(selector, ns->parse(tree));
 }
 
 bool selects_object(const Request& request, json::Node match) {
-  const api::LabelSelector selector = api::LabelSelector::from_object(match["objectSelector"]);
-  if (selector.empty()) return true;
+  const json::Node selector = match["objectSelector"];
+  if (selects_all(selector)) return true;
   if (request.connects()) return false;  // options have no labels
   if (!carries_object(request)) {
     const bool scales = request.subresource == api::Subresource::kScale;
-    return selector.matches(scales ? json::Node() : request.body["metadata"]["labels"]);
+    return selects(selector, scales ? json::Node() : request.body);
   }
   for (const json::Node object : {request.object, request.old}) {
-    if (object && selector.matches(object["metadata"]["labels"])) return true;
+    if (object && selects(selector, object)) return true;
   }
   return false;
 }

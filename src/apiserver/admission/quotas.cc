@@ -9,6 +9,7 @@
 #include "api/quantity.h"
 #include "api/relations.h"
 #include "apiserver/admission/admission.h"
+#include "apiserver/admission/consulted_objects.h"
 #include "base/bytes.h"
 
 namespace coracle::apiserver {
@@ -44,10 +45,8 @@ QuotaUsage added(const Request& request, json::Node quota) {
   if (request.old && api::quota_covers(quota, *request.kind, request.old))
     api::add_quota_usage(*request.kind, request.old, before);
   QuotaUsage more;
-  for (const json::Node limit : quota["spec"]["hard"]) {
-    const std::string name(limit.key());
-    const int64_t amount = now[name] - before[name];
-    if (amount > 0) more[name] = amount;
+  for (const auto& [name, amount] : now) {
+    if (quota["spec"]["hard"][name] && amount > before[name]) more[name] = amount - before[name];
   }
   return more;
 }
@@ -268,7 +267,7 @@ Result<> Quotas::check(Request& request, json::Node quota, Count& counted) const
   return {};
 }
 
-Result<> Quotas::admit(Request& request) {
+Result<> Quotas::admit(const Parts& parts, Request& request) {
   if (started_ && !is_listed_) start();
   if (started_ && !is_listed_ && may_use_more(request))
     return forbidden(request, api::damaged_guard(api::kResourceQuota, {}).message);
@@ -281,8 +280,10 @@ Result<> Quotas::admit(Request& request) {
         api::find_guard(store_, api::kResourceQuota, request.ns, name);
     if (!stored && may_use_more(request)) return forbidden(request, stored.error().message);
     if (!stored || !*stored) continue;
-    json::Tree tree;
-    TRY(check(request, (*stored)->parse(tree), count));
+    ConsultedObject consulted;
+    const Result<json::Node> quota = consulted.parse(parts, request, **stored);
+    if (!quota && (request.creating() || may_use_more(request))) return quota.error();
+    if (quota) TRY(check(request, *quota, count));
   }
   return {};
 }

@@ -11,7 +11,7 @@
 
 #include "api/client.h"
 #include "api/quota.h"
-#include "apiserver/request.h"
+#include "apiserver/exchange.h"
 #include "base/result.h"
 #include "port/clock.h"
 #include "store/store.h"
@@ -25,7 +25,8 @@ class Quotas final : api::Visitor {
   Quotas& operator=(const Quotas&) = delete;
 
   void start();
-  Result<> admit(Request& request);  // 403 `exceeded quota`, or adds to the request's claims
+  // 403 `exceeded quota`, or adds to the request's claims.
+  Result<> admit(const Parts& parts, Request& request);
 
  private:
   struct Count {

@@ -9,7 +9,6 @@
 #include "api/skim.h"
 #include "apiserver/admission/admission.h"
 #include "base/bytes.h"
-#include "base/search.h"
 #include "network/api/static_addresses.h"
 
 namespace coracle::apiserver {

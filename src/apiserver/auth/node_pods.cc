@@ -4,6 +4,7 @@
 #include "api/pod/node_pods.h"
 #include "api/skim.h"
 #include "apiserver/auth/pod_references.h"
+#include "apiserver/request_memory.h"
 #include "base/sort.h"
 
 namespace coracle::apiserver {
@@ -16,12 +17,16 @@ void NodePods::on_change(const api::Change& change) {
 }
 
 void NodePods::visit(std::string_view node, std::string_view ns, api::Visitor& visitor) {
+  budget::Reservation reading;  // of the row, and of the tree that the visitor makes
+  reading.open(memory_, budget::reserved_owner("system:apiserver"));
   const api::Key first{&api::kPod, std::string(ns), {}};
   api::for_each_related_key(store_, api::relevant_pods_on(store_, node),
                             ns.empty() ? nullptr : &first, [&](const api::Key& key) {
                               if (!ns.empty() && key.ns != ns) return false;
                               const api::ObjectRef pod = store_.get(api::kPod, key.ns, key.name);
-                              return !pod || api::node_of(*pod) != node || visitor.visit(pod);
+                              if (!pod || api::node_of(*pod) != node) return true;
+                              reading.force(pod->text().size() + estimated_tree_bytes(pod->text()));
+                              return visitor.visit(pod);
                             });
 }
 

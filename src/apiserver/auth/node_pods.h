@@ -9,13 +9,14 @@
 #include <string_view>
 
 #include "api/relations.h"
+#include "budget/pool.h"
 #include "store/store.h"
 
 namespace coracle::apiserver {
 
 class NodePods final {
  public:
-  explicit NodePods(store::Store& store) : store_(store) {}
+  NodePods(store::Store& store, budget::Pool& memory) : store_(store), memory_(memory) {}
   NodePods(const NodePods&) = delete;
   NodePods& operator=(const NodePods&) = delete;
 
@@ -42,6 +43,7 @@ class NodePods final {
   void on_change(const api::Change& change);
 
   store::Store& store_;
+  budget::Pool& memory_;
   std::optional<References> cached_;
   Handle subscription_;
 };

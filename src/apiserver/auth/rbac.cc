@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/auth/rbac.h"
 
-#include <algorithm>
 #include <set>
 
 #include "api/guards.h"
@@ -41,11 +40,6 @@ void quote_set(std::string& out, std::string_view name, const WordSet& set) {
     first = false;
   }
   out += "]";
-}
-
-void append_word(std::string& text, std::string_view word) {
-  put_u32(text, static_cast<uint32_t>(word.size()));
-  text += word;
 }
 
 std::string_view take_word(std::string_view& text) {
@@ -118,12 +112,12 @@ constexpr size_t kMissingBytesMax = 8192;
 WordSet::WordSet(json::Node list) {
   std::set<std::string_view> seen;
   for (const json::Node word : list) {
-    if (seen.insert(word.string()).second) append_word(text_, word.string());
+    if (seen.insert(word.string()).second) put_text(text_, word.string());
   }
 }
 
 void WordSet::add(std::string_view word) {
-  if (!has(word)) append_word(text_, word);
+  if (!has(word)) put_text(text_, word);
 }
 
 bool WordSet::has(std::string_view word) const {

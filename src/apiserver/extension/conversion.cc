@@ -8,7 +8,6 @@
 #include "apiserver/auth/tokens.h"
 #include "apiserver/format.h"
 #include "apiserver/pipeline.h"
-#include "apiserver/rest/write.h"
 #include "base/bytes.h"
 #include "client/answer.h"
 

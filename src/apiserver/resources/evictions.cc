@@ -21,10 +21,6 @@ bool is_no_loss(const api::Object& pod, json::Node node) {
   return pod.deleting() || api::has_ended(node) || node["status"]["phase"].string() == "Pending";
 }
 
-bool is_ready(json::Node pod) {
-  return api::is_condition_true(pod["status"], "Ready");
-}
-
 Error refusal(std::string cause) {
   Error error = fail(Code::kTooManyRequests,
                      "Cannot evict pod as it would violate the pod's disruption budget.");
@@ -40,7 +36,7 @@ Result<std::vector<api::ObjectRef>> budgets_of(const api::State& state,
       state, api::kPodDisruptionBudget, pod.ns(), [&](const api::ObjectRef& budget) {
         json::Tree tree;
         const json::Node selector = budget->parse(tree)["spec"]["selector"];
-        if (api::LabelSelector::from_object(selector).matches(node["metadata"]["labels"]))
+        if (api::LabelSelector::selects(selector, node["metadata"]["labels"]))
           found.push_back(budget);
       });
   if (read) return found;
@@ -59,7 +55,8 @@ int64_t count_healthy(const api::State& state, std::string_view ns, json::Node b
       return;
     json::Tree tree;
     const json::Node pod = object->parse(tree);
-    if (selector.matches(pod["metadata"]["labels"]) && is_ready(pod))
+    if (selector.matches(pod["metadata"]["labels"]) &&
+        api::is_condition_true(pod["status"], "Ready"))
       healthy.emplace(object->name());
   };
   for (const api::Related group :
@@ -106,7 +103,7 @@ Result<> admit_eviction(const api::State& state,
   }
   json::Tree budget_tree;
   const json::Node budget = budgets[0]->parse(budget_tree);
-  if (!is_ready(node)) {
+  if (!api::is_condition_true(node["status"], "Ready")) {
     // What is broken may go, if all that is needed works or the budget says so.
     const json::Node status = budget["status"];
     const int64_t desired = status["desiredHealthy"].integer();

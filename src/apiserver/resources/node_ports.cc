@@ -13,13 +13,6 @@ namespace {
 constexpr int kRandomTries = 64;
 constexpr int64_t kNodePorts = kNodePortLast - kNodePortFirst + 1;
 
-// pkg/registry/core/service/storage, needsNodePort.
-bool needs_node_ports(json::Node spec) {
-  if (spec["type"].string() == "NodePort") return true;
-  return spec["type"].string() == "LoadBalancer" &&
-         spec["allocateLoadBalancerNodePorts"].boolean(true);
-}
-
 Error refuse(json::Node service, std::string_view path, int64_t port, std::string_view why) {
   api::Errors errors;
   errors.invalid(path, port, why);
@@ -46,7 +39,7 @@ Result<std::vector<int64_t>> NodePorts::fill(json::Node service,
   size_t index = 0;
   for (const json::Node port : spec["ports"]) {
     const size_t at = index++;
-    if (port["nodePort"].integer() == 0 && !needs_node_ports(spec)) continue;
+    if (port["nodePort"].integer() == 0 && !api::needs_node_ports(spec)) continue;
     const std::string path = api::field(api::item("spec.ports", at), "nodePort");
     const json::Node first = first_by_number.emplace(port["port"].integer(), port).first->second;
     if (port["nodePort"].integer() != 0)

@@ -6,6 +6,7 @@
 #include "apiserver/rest/decode.h"
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "http/message.h"
 #include "http/websocket.h"
 #include "streams/upgrade.h"
 
@@ -14,10 +15,6 @@ namespace {
 
 constexpr std::string_view kProtocols[] = {"binary.k8s.io"};
 constexpr uint16_t kGoodbye = 1000;  // RFC 6455 7.4.1
-
-bool truth(std::string_view text) {
-  return !(text == "0" || text == "false" || text == "False");
-}
 
 // Over a WebSocket every piece is a message (upstream wsstream.Reader); what the client says there
 // is not for a log.
@@ -117,11 +114,11 @@ Result<api::LogOptions> read_log_options(Parts& parts, const Request& request) {
     if (name == "container") {
       options.container = value;
     } else if (name == "follow") {
-      options.follow = truth(value);
+      options.follow = http::is_true_option(value);
     } else if (name == "previous") {
-      options.previous = truth(value);
+      options.previous = http::is_true_option(value);
     } else if (name == "timestamps") {
-      options.timestamps = truth(value);
+      options.timestamps = http::is_true_option(value);
     } else if (name == "tailLines") {
       options.tail_lines = TRY(whole(name, value, 0));
     } else if (name == "limitBytes") {

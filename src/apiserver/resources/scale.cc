@@ -13,6 +13,7 @@
 #include "apiserver/rest/managed_fields.h"
 #include "apiserver/rest/metadata.h"
 #include "base/bytes.h"
+#include "json/query.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -31,19 +32,9 @@ constexpr api::Kind kScaleTable{.group = "autoscaling",
                                 .singular = {},
                                 .columns = kScaleColumns};
 
-json::Node at_path(json::Node object, std::string_view path) {
-  for (const std::string_view step : split(path, '.'))
-    object = object[step];
-  return object;
-}
-
 std::string selector_text(json::Node selector) {
-  if (!selector) return {};
   if (selector.is_string()) return std::string(selector.string());  // custom resources
-  const bool structured = selector["matchLabels"] || selector["matchExpressions"];
-  return (structured ? api::LabelSelector::from_object(selector)
-                     : api::LabelSelector::from_map(selector))
-      .text();
+  return api::LabelSelector::from_object(selector).text();
 }
 
 void build_scale(json::Node scale, const api::Kind& kind, json::Node object, uint64_t version) {

@@ -7,6 +7,7 @@
 #include "api/network/service_ranges.h"
 #include "apiserver/resources/service_families.h"
 #include "base/bytes.h"
+#include "json/query.h"
 #include "network/api/added_pod_ranges.h"
 
 namespace coracle::apiserver {
@@ -17,13 +18,6 @@ constexpr uint32_t kRandomTries = 64;
 std::string owner_of(json::Node service) {
   return join(
       {service["metadata"]["namespace"].string(), "/", service["metadata"]["name"].string()});
-}
-
-bool holds(json::Node list, std::string_view text) {
-  for (const json::Node each : list) {
-    if (each.string() == text) return true;
-  }
-  return false;
 }
 
 // Addresses that can be given out, behind that of the network. The last one of IPv4 is for all.
@@ -131,7 +125,7 @@ Result<std::vector<ServiceAddresses::Choice>> ServiceAddresses::fill_addresses(j
   size_t index = 0;
   for (const json::Node family : spec["ipFamilies"]) {
     const std::string_view given = addresses.at(index++).string();
-    if (holds(old["spec"]["clusterIPs"], given)) continue;
+    if (has_item(old["spec"]["clusterIPs"], given)) continue;
     if (given.empty()) {
       taken.push_back(TRY(find_free(family.string() == "IPv6", owner)));
       addresses.append(taken.back().address.text());

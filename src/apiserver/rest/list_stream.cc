@@ -4,6 +4,7 @@
 #include "api/protobuf/encoder.h"
 #include "api/protobuf/protobuf_answer.h"
 #include "apiserver/response.h"
+#include "apiserver/rest/formatting_charge.h"
 #include "apiserver/rest/list.h"
 #include "apiserver/status.h"
 #include "base/bytes.h"
@@ -145,6 +146,8 @@ Result<ShownRows::Read> ListStream::step() {
     more_ = true;
     return ShownRows::Read::kEnd;
   }
+  FormattingCharge charge;
+  TRY(charge.take(parts_, row.text, plan_.selection, plan_.format.needs_tree()));
   if (plan_.selection.matches(row.text)) {
     append_item(row);
     if (limit_ > 0) last_key_ = std::string(row.key);

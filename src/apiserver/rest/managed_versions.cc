@@ -2,7 +2,6 @@
 #include "apiserver/rest/managed_versions.h"
 
 #include "api/crd/custom_kinds.h"
-#include "api/schema/processing.h"
 #include "apiserver/extension/conversion.h"
 #include "apiserver/pipeline.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/rest/metadata.h"
 
+#include "api/crd/structural.h"
 #include "api/schema/errors.h"
 #include "api/schema/zero_values.h"
 #include "apiserver/auth/tokens.h"
@@ -19,16 +20,12 @@ std::string resource_of(const Request& request) {
 constexpr std::string_view kSystemFields[] = {"uid", "creationTimestamp", "deletionTimestamp",
                                               "deletionGracePeriodSeconds", "generation"};
 
-bool is_frame(std::string_view key) {
-  return key == "kind" || key == "apiVersion" || key == "metadata";
-}
-
 // A write through /status keeps all that is not status, and who owns the object; that of a
 // Deployment keeps the labels, too (apps/deployment/strategy.go), that of a custom resource all
 // metadata (apiextensions-apiserver customresource/status_strategy.go).
 void carry_all_but_status(const api::Kind& kind, json::Node object, json::Node old) {
   const auto stays = [](json::Node child) {
-    return !is_frame(child.key()) && child.key() != "status";
+    return !api::is_frame(child.key()) && child.key() != "status";
   };
   for (const json::Node child : object) {
     if (stays(child) && !old[child.key()]) object.remove_child(child);

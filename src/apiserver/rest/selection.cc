@@ -16,9 +16,6 @@ Result<Selection> Selection::read(const Request& request) {
   selection.fields_ = TRY(api::FieldSelector::parse(request.spoken(), fields));
   selection.name_ = std::string(selection.fields_.required("metadata.name"));
   if (request.kind == &api::kPod) selection.node_ = selection.fields_.required("spec.nodeName");
-  selection.only_name_ = !selection.name_.empty() && selection.labels_.empty() &&
-                         (fields == "metadata.name=" + selection.name_ ||
-                          fields == "metadata.name==" + selection.name_);
   return selection;
 }
 
@@ -26,15 +23,17 @@ bool Selection::matches_object(json::Node object) const {
   return labels_.matches(object["metadata"]["labels"]) && fields_.matches(object);
 }
 
+std::string_view Selection::parsed_part(std::string_view text) const {
+  if (everything()) return {};
+  return needs_object() || !node_.empty() ? text : metadata_text(text);
+}
+
 bool Selection::matches(std::string_view text) const {
   if (everything()) return true;
   json::Tree tree;
-  if (needs_object()) {
-    const Result<json::Node> object = tree.parse(text);
-    return object && matches_object(*object);
-  }
-  const std::string partial = join({"{\"metadata\":", metadata_text(text), "}"});
-  const Result<json::Node> object = tree.parse(partial);
+  const std::string_view part = parsed_part(text);
+  const std::string partial = part.size() < text.size() ? join({"{\"metadata\":", part, "}"}) : "";
+  const Result<json::Node> object = tree.parse(partial.empty() ? text : partial);
   return object && matches_object(*object);
 }
 

@@ -18,18 +18,19 @@ class Selection {
   bool everything() const { return labels_.empty() && fields_.empty(); }
   // The one name that can match; empty if it is not fixed.
   std::string_view name() const { return name_; }
-  bool only_name() const { return only_name_; }      // ... and nothing else is asked
   std::string_view node() const { return node_; }    // likewise, for Pods
   bool matches(std::string_view normal_text) const;  // parses only as much as it needs
+  std::string_view parsed_part(std::string_view normal_text) const;  // by matches()
   bool matches_object(json::Node object) const;
-  bool needs_object() const { return !fields_.empty() && !only_name_; }
+  const api::LabelSelector& labels() const { return labels_; }
+  // Whether it asks for more than name(), node() and labels().
+  bool needs_object() const { return fields_.size() > size_t{!name_.empty()} + !node_.empty(); }
 
  private:
   api::LabelSelector labels_;
   api::FieldSelector fields_;
   std::string name_;
   std::string node_;
-  bool only_name_ = false;
 };
 
 }  // namespace coracle::apiserver

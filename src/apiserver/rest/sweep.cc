@@ -14,7 +14,6 @@
 #include "apiserver/rest/selection.h"
 #include "apiserver/rest/write.h"
 #include "apiserver/status.h"
-#include "base/limits.h"
 
 namespace coracle::apiserver {
 namespace {

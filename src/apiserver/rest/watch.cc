@@ -7,7 +7,6 @@
 #include "apiserver/rest/watcher.h"
 #include "apiserver/views/view_watcher.h"
 #include "base/bytes.h"
-#include "base/limits.h"
 #include "base/tooth.h"
 
 namespace coracle::apiserver {

@@ -5,6 +5,7 @@
 
 #include "api/crd/custom_kinds.h"
 #include "api/network/agent_link.h"
+#include "apiserver/rest/formatting_charge.h"
 #include "apiserver/rest/watch_events.h"
 #include "base/bytes.h"
 #include "base/limits.h"
@@ -22,18 +23,23 @@ std::string object_event(
   return watch_event(type, object, format);
 }
 
+// The tests that need no tree.
+bool may_match(const Selection& selection, const api::ObjectRef& object) {
+  return object && (selection.name().empty() || selection.name() == object->name()) &&
+         (selection.node().empty() || selection.node() == api::node_of(*object));
+}
+
 }  // namespace
 
 bool SharedChange::matches(const Selection& selection, bool before) {
   const api::ObjectRef& object = before ? change_.before : change_.after;
-  if (!object) return false;
-  if (selection.everything()) return true;
-  if (!selection.name().empty() && selection.name() != object->name()) return false;
-  if (selection.only_name()) return true;
-  if (!selection.node().empty() && selection.node() != api::node_of(*object)) return false;
-  std::optional<json::Node>& parsed = objects_[before ? 0 : 1];
-  if (!parsed) parsed = object->parse(trees_[before ? 0 : 1]);
-  return selection.matches_object(*parsed);
+  if (!may_match(selection, object)) return false;
+  if (!selection.needs_object() && selection.labels().empty()) return true;
+  std::optional<json::Tree>& tree = (selection.needs_object() ? objects_ : labels_)[before ? 0 : 1];
+  if (selection.needs_object())
+    return selection.matches_object(tree ? tree->root() : object->parse(tree.emplace()));
+  return selection.labels().matches(
+      tree ? tree->root() : api::parse_part(*object, {"metadata", "labels"}, tree.emplace()));
 }
 
 std::string_view SharedChange::encoded(Event event,
@@ -118,6 +124,8 @@ bool Watcher::send_initial() {
     }
     if (*read == ShownRows::Read::kWait) return false;
     if (*read == ShownRows::Read::kEnd) break;
+    FormattingCharge charge;
+    if (!charge_or_end(charge, row.text)) return false;
     if (terms_.selection.matches(row.text) && !send_row(row)) return false;
   }
   rows_.reset();
@@ -131,6 +139,14 @@ bool Watcher::send_initial() {
   position_ = *position;
   phase_ = Phase::kCatchingUp;
   return true;
+}
+
+bool Watcher::charge_or_end(FormattingCharge& charge, std::string_view text) {
+  const bool is_parsed =
+      terms_.format.needs_tree() || (terms_.agent && terms_.agent->is_reduced({}));
+  const Result<> taken = charge.take(parts_, text, terms_.selection, is_parsed);
+  if (!taken) send_error(taken.error());
+  return static_cast<bool>(taken);
 }
 
 bool Watcher::send_row(const store::Rows::Row& row) {
@@ -166,6 +182,12 @@ bool Watcher::catch_up() {
         return false;
       case store::RingRead::kChange:
         break;
+    }
+    FormattingCharge charges[2];
+    for (size_t at = 0; at < 2 && (terms_.ns.empty() || change.after->ns() == terms_.ns); ++at) {
+      const api::ObjectRef& object = at == 0 ? change.after : change.before;
+      if (may_match(terms_.selection, object) && !charge_or_end(charges[at], object->text()))
+        return false;
     }
     SharedChange shared(change, watches_.clock_.wall());
     if (deliver(shared)) continue;

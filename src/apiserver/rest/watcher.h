@@ -39,8 +39,8 @@ class SharedChange {
   };
   const api::Change& change_;
   const Wall now_;
-  json::Tree trees_[2];
-  std::optional<json::Node> objects_[2];
+  std::optional<json::Tree> objects_[2];
+  std::optional<json::Tree> labels_[2];
   std::string views_[2];
   std::vector<Encoded> encoded_;
 };
@@ -82,6 +82,7 @@ class Watcher final : public Stream, port::Alarm {
   bool catch_up();
   Result<store::Position> position_after_seen() const;
   void fall_behind();
+  bool charge_or_end(class FormattingCharge& charge, std::string_view text);
   bool send_row(const store::Rows::Row& row);
   bool send_view(std::string_view type, std::string_view view, uint64_t version);
   void arm_timer();

@@ -96,7 +96,7 @@ Result<> ClaimBackup::scan() {
   std::string arguments;
   put_u64(arguments, static_cast<uint64_t>(task_.freeze_limit.value_or(kDefaultFreezeLimit).ms()));
   for (const TaskClaim& claim : task_.claims)
-    nodeapi::put_text(arguments, claim.volume);
+    put_text(arguments, claim.volume);
   const std::string trees = TRY(node_.call(Step::kOpen, arguments));
   if (trees.size() != claims_.size() * (sizeof(Id) + 1)) return invalid_reply();
   TRY(writer_.blobs().flush());
@@ -109,7 +109,7 @@ Result<> ClaimBackup::scan() {
     flags += claim.last_totals ? '\1' : '\0';
   }
   arguments.clear();
-  nodeapi::put_text(arguments, flags);
+  put_text(arguments, flags);
   TRY(node_.call(Step::kScan, arguments));
   return {};
 }
@@ -182,7 +182,7 @@ Result<> ClaimBackup::transfer(size_t volume) {
       wanted += TRY(writer_.blobs().has(type, Id::from_raw(rest.substr(1)))) ? '\0' : '\1';
     }
     std::string arguments = number;
-    nodeapi::put_text(arguments, wanted);
+    put_text(arguments, wanted);
     FetchedBlobs stream(node_, std::move(arguments));
     TRY(stream.start());
     TRY(receive(offer, stream));
@@ -239,7 +239,7 @@ std::vector<TaskResult> ClaimBackup::run() {
         {named.series, std::move(backup), {}, claim.uploaded_bytes, frozen_for_, was_costly});
   }
   std::string arguments;
-  nodeapi::put_text(arguments, flags);
+  put_text(arguments, flags);
   node_.commit(arguments);
   return results;
 }

@@ -6,7 +6,6 @@
 #include "api/relations.h"
 #include "api/skim.h"
 #include "backup/api/protocol.h"
-#include "base/search.h"
 #include "storage/api/volume_access.h"
 
 namespace coracle::backup {

@@ -2,7 +2,6 @@
 #include "backup/node/capture_session.h"
 
 #include "api/skim.h"
-#include "backup/api/protocol.h"
 #include "storage/api/replication.h"
 
 namespace coracle::backup {

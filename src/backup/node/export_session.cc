@@ -4,7 +4,6 @@
 #include "backup/api/claim_settings.h"
 #include "base/limits.h"
 #include "cluster/status_answer.h"
-#include "http/syntax.h"
 
 namespace coracle::backup {
 namespace {

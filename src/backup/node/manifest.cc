@@ -45,10 +45,10 @@ struct SavedEnd {
 std::string encode_entry(const ManifestEntry& entry) {
   std::string rest;
   if (!entry.link.empty() || !entry.attributes.empty() || !entry.extents.empty())
-    nodeapi::put_text(rest, entry.link);
+    put_text(rest, entry.link);
   for (const auto& [name, value] : entry.attributes) {
-    nodeapi::put_text(rest, name);
-    nodeapi::put_text(rest, value);
+    put_text(rest, name);
+    put_text(rest, value);
   }
   for (const port::Extent& extent : entry.extents) {
     put_u64(rest, extent.offset);

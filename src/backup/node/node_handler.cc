@@ -2,7 +2,6 @@
 #include "backup/node/node_handler.h"
 
 #include "api/certificate_signers.h"
-#include "api/credential_records.h"
 #include "archive/ancestors.h"
 #include "backup/api/backup.h"
 #include "backup/api/claim_settings.h"
@@ -10,7 +9,6 @@
 #include "base/error_reason.h"
 #include "base/log.h"
 #include "cluster/status_answer.h"
-#include "http/syntax.h"
 #include "port/may_exist.h"
 
 namespace coracle::backup {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/remote/api_session.h"
 
-#include "base/bytes.h"
 #include "base/ip.h"
 #include "cli/io/pause.h"
 #include "cli/remote/user_kubeconfig.h"

@@ -2,7 +2,6 @@
 #include "cli/remote/user_kubeconfig.h"
 
 #include "base/bytes.h"
-#include "cli/io/command_io.h"
 #include "cli/remote/credential_plugin.h"
 #include "cluster/startup/admin_kubeconfig.h"
 #include "config/environment.h"

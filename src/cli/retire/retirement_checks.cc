@@ -4,7 +4,6 @@
 #include "cli/io/printable.h"
 #include "cli/remote/command_call.h"
 #include "cli/retire/retirement.h"
-#include "pki/certificate.h"
 #include "pki/integrity.h"
 #include "storage/cli/claim.h"
 

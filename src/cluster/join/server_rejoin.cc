@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/error_reason.h"
 #include "base/log.h"
-#include "base/search.h"
 #include "cluster/join/former_cluster.h"
 #include "cluster/join/server_join.h"
 #include "cluster/member_file.h"

@@ -5,7 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "base/bytes.h"
 #include "base/sort.h"
 #include "cluster/record_update.h"
 #include "cluster/recovery/revocations.h"

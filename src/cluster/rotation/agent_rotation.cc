@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cluster/rotation/agent_rotation.h"
 
-#include <algorithm>
-
 #include "api/kind.h"
 #include "cluster/key_set.h"
 #include "cluster/rotation_record.h"

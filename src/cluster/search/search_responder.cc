@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "base/bytes.h"
 #include "base/ip.h"
 #include "cluster/tokens/bootstrap_token.h"
 

@@ -3,17 +3,11 @@
 
 #include "base/bytes.h"
 #include "base/search.h"
+#include "json/query.h"
 #include "json/tree.h"
 
 namespace coracle::cluster {
 namespace {
-
-json::Node entry_named(json::Node list, std::string_view name) {
-  for (const json::Node entry : list) {
-    if (entry["name"].string() == name) return entry;
-  }
-  return {};
-}
 
 std::string ca_bundle_of(json::Node entry) {
   return from_base64(entry["cluster"]["certificate-authority-data"].string()).value_or("");
@@ -34,7 +28,7 @@ struct OwnEntryNames {
     const std::string base(own_cluster["name"].string());
     for (size_t number = root["clusters"].size() + 1; number > 0; --number) {
       const std::string name = number == 1 ? base : join({base, "-", std::to_string(number)});
-      const json::Node entry = entry_named(root["clusters"], name);
+      const json::Node entry = find_by(root["clusters"], "name", name);
       if (!entry && !has_cluster) cluster = name;
       if (!entry || !is_same_cluster(entry, own_cluster)) continue;
       cluster = name;
@@ -48,8 +42,9 @@ struct OwnEntryNames {
       if (entry["context"]["user"].string() != plain) continue;
       (entry["context"]["cluster"].string() == cluster ? is_used_here : is_used_elsewhere) = true;
     }
-    const bool is_free = !is_used_elsewhere && (is_used_here || !entry_named(root["users"], plain));
-    user = is_free && !entry_named(root["users"], qualified) ? plain : qualified;
+    const bool is_free =
+        !is_used_elsewhere && (is_used_here || !find_by(root["users"], "name", plain));
+    user = is_free && !find_by(root["users"], "name", qualified) ? plain : qualified;
     context = qualified;
   }
 
@@ -73,7 +68,7 @@ Result<json::Node> parse_shared_kubeconfig(json::Tree& tree, const std::string& 
 }
 
 json::Node find_or_add_entry(json::Node root, std::string_view list, std::string_view name) {
-  json::Node entry = entry_named(root[list], name);
+  json::Node entry = find_by(root[list], "name", name);
   if (!entry) (entry = root.array(list).append_object()).set("name", name);
   return entry;
 }
@@ -100,7 +95,7 @@ Result<std::string> with_own_entries(const std::string& present, const std::stri
     if (context.empty() && names.joins_both(entry)) context = entry["name"].string();
   }
   if (context.empty()) {
-    for (context = names.context; entry_named(root["contexts"], context);)
+    for (context = names.context; find_by(root["contexts"], "name", context);)
       context += "-local";
     const json::Node added = find_or_add_entry(root, "contexts", context).object("context");
     added.set("cluster", std::string_view(names.cluster));
@@ -127,9 +122,10 @@ Result<std::string> without_own_entries(const std::string& present, const std::s
     if (root["current-context"].string() == entry["name"].string()) root.remove("current-context");
     root["contexts"].remove_child(entry);
   }
-  if (const json::Node user = entry_named(root["users"], names.user))
+  if (const json::Node user = find_by(root["users"], "name", names.user))
     root["users"].remove_child(user);
-  if (!is_cluster_used) root["clusters"].remove_child(entry_named(root["clusters"], names.cluster));
+  if (!is_cluster_used)
+    root["clusters"].remove_child(find_by(root["clusters"], "name", names.cluster));
   const size_t left = root["clusters"].size() + root["users"].size() + root["contexts"].size();
   return left == 0 ? std::string() : json::write_yaml(root);
 }

@@ -12,7 +12,6 @@
 #include "controllers/pods.h"
 #include "controllers/read_ahead.h"
 #include "controllers/rows.h"
-#include "controllers/skim.h"
 #include "controllers/workload/pod_limit.h"
 #include "controllers/workload/reduction.h"
 
@@ -172,12 +171,6 @@ void update_status(const Now& now, const Parsed& set, const Counts& counts, api:
     plan.calls.push_back(update_call(next, api::Subresource::kStatus));
 }
 
-api::LabelSelector selector_of(const Parsed& set) {
-  const json::Node selector = set.node["spec"]["selector"];
-  return &set.ref->kind() == &api::kReplicaSet ? api::LabelSelector::from_object(selector)
-                                               : api::LabelSelector::from_map(selector);
-}
-
 // One that has ended is of no use, and would go with the set.
 bool may_adopt(const api::Object&, const api::Object& pod) {
   return !says_ended(pod);
@@ -188,7 +181,7 @@ Result<api::Plan> plan_replicas(const Now& now, const api::Key& key) {
   const api::ObjectRef object = now.state.get(*key.kind, key.ns, key.name);
   if (!object) return plan;
   const Parsed set = parse(object);
-  const auto selector = selector_of(set);
+  const auto selector = api::LabelSelector::from_object(set.node["spec"]["selector"]);
   std::vector<Parsed> owned = claim(now, api::kPod, set, selector, plan, {.may_adopt = may_adopt});
   if (!plan.calls.empty()) return plan;  // adoptions first: the next plan counts them
   const Duration rest = rest_after_rejection(now, owned);

@@ -8,6 +8,7 @@
 #include "controllers/summary.h"
 #include "controllers/workload/pod_limit.h"
 #include "controllers/workload/stateful.h"
+#include "json/query.h"
 
 namespace coracle::controllers {
 
@@ -18,13 +19,6 @@ constexpr std::string_view kPodIndex = "apps.kubernetes.io/pod-index";
 
 std::string claim_name(json::Node model, std::string_view pod) {
   return join({model["metadata"]["name"].string(), "-", pod});
-}
-
-json::Node owner_reference(json::Node object, std::string_view uid) {
-  for (const json::Node reference : object["metadata"]["ownerReferences"]) {
-    if (reference["uid"].string() == uid) return reference;
-  }
-  return {};
 }
 
 // Volumes that a claim template names come from the claim, whatever the pod template says of them.
@@ -197,7 +191,7 @@ void Stateful::keep_claim(const Replica& replica, bool condemned, json::Node mod
 }
 
 void Stateful::set_owner(json::Node claim, const api::Object& owner, bool wanted) const {
-  const json::Node have = owner_reference(claim, owner.uid());
+  const json::Node have = find_by(claim["metadata"]["ownerReferences"], "uid", owner.uid());
   const json::Node metadata = claim["metadata"];
   if (wanted ? have["controller"].boolean() : !have) return;
   if (have) metadata["ownerReferences"].remove_child(have);

@@ -28,8 +28,7 @@ raft::NodeId choose_successor(const store::Membership& membership) {
 LeadershipTransfer::LeadershipTransfer(store::Membership& membership,
                                        port::Clock& clock,
                                        LifecycleInputs& inputs)
-    : membership_(membership),
-      inputs_(inputs),
+    : inputs_(inputs),
       timeout_(clock.timer(*this)) {
   const raft::NodeId successor = choose_successor(membership);
   if (successor == raft::kNobody) {

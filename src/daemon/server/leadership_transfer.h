@@ -23,7 +23,6 @@ class LeadershipTransfer final : port::Alarm {
   void on_membership(const Result<>&) { inputs_.post(Input::kLeadershipReleased); }
   void on_alarm(port::Timer&) override { inputs_.post(Input::kLeadershipReleased); }
 
-  store::Membership& membership_;
   LifecycleInputs& inputs_;
   std::unique_ptr<port::Timer> timeout_;
   Handle member_change_;

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "api/ports.h"
-#include "base/bytes.h"
 #include "base/log.h"
 #include "config/release.h"
 #include "pki/bundle.h"

@@ -5,7 +5,6 @@
 
 #include "base/bytes.h"
 #include "base/ip.h"
-#include "http/tls/ca_bundle.h"
 #include "http/tls/client_hello.h"
 #include "http/tls/critical_extensions.h"
 #include "http/tls/tls_errors.h"

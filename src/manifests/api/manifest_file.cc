@@ -2,7 +2,6 @@
 #include "manifests/api/manifest_file.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "base/bytes.h"
 #include "base/text_lines.h"

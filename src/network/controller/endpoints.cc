@@ -20,17 +20,7 @@ constexpr std::string_view kManagedBy = "endpoints.kubernetes.io/managed-by";
 
 void write_address(json::Node out, const Parsed& service, json::Node pod) {
   out.set("ip", pod_ip(pod, ip_families(service.node).front()));
-  if (pod["spec"]["hostname"].string().size() > 0 &&
-      pod["spec"]["subdomain"].string() == service.ref->name()) {
-    out.set("hostname", pod["spec"]["hostname"].string());
-  }
-  if (!pod["spec"]["nodeName"].string().empty())
-    out.set("nodeName", pod["spec"]["nodeName"].string());
-  const json::Node target = out.object("targetRef");
-  target.set("kind", "Pod");
-  target.set("namespace", pod["metadata"]["namespace"].string());
-  target.set("name", pod["metadata"]["name"].string());
-  target.set("uid", pod["metadata"]["uid"].string());
+  identify_pod(out, service, pod);
 }
 
 void write_subset(json::Node subset,

@@ -57,18 +57,9 @@ void write_endpoint(json::Node out, const Parsed& service, const Endpoint& endpo
   conditions.set("ready", is_published(service.node, pod));
   conditions.set("serving", is_ready(pod));
   conditions.set("terminating", bool{pod["metadata"]["deletionTimestamp"]});
-  if (pod["spec"]["hostname"].string().size() > 0 &&
-      pod["spec"]["subdomain"].string() == service.ref->name()) {
-    out.set("hostname", pod["spec"]["hostname"].string());
-  }
-  if (!pod["spec"]["nodeName"].string().empty()) out.set("nodeName", pod["spec"]["nodeName"]);
+  identify_pod(out, service, pod);
   if (!endpoint.topology.zone.empty()) out.set("zone", endpoint.topology.zone);
   write_hints(out, service.node, endpoint.topology);
-  const json::Node target = out.object("targetRef");
-  target.set("kind", "Pod");
-  target.set("namespace", pod["metadata"]["namespace"].string());
-  target.set("name", pod["metadata"]["name"].string());
-  target.set("uid", pod["metadata"]["uid"].string());
 }
 
 void write_ports(json::Node array, const Ports& ports) {

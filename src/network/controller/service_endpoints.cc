@@ -134,6 +134,17 @@ std::string_view pod_ip(json::Node pod, std::string_view family) {
   return ip_family(only) == family ? only : std::string_view();
 }
 
+void identify_pod(json::Node endpoint, const Parsed& service, json::Node pod) {
+  const json::Node spec = pod["spec"];
+  if (!spec["hostname"].string().empty() && spec["subdomain"].string() == service.ref->name())
+    endpoint.set("hostname", spec["hostname"]);
+  if (!spec["nodeName"].string().empty()) endpoint.set("nodeName", spec["nodeName"]);
+  const json::Node target = endpoint.object("targetRef");
+  target.set("kind", "Pod");
+  for (const std::string_view member : {"namespace", "name", "uid"})
+    target.set(member, pod["metadata"][member].string());
+}
+
 bool is_headless(json::Node service) {
   const std::string_view address = service["spec"]["clusterIP"].string();
   return address.empty() || address == "None";

@@ -42,6 +42,7 @@ std::string_view pod_ip(json::Node pod, std::string_view family);  // empty: it 
 
 void read_service_pods(const Now& now, const api::Key& key, ReadAhead& pods);
 
+void identify_pod(json::Node endpoint, const Parsed& service, json::Node pod);
 // No cluster IP: labelled service.kubernetes.io/headless.
 bool is_headless(json::Node service);
 

@@ -3,7 +3,6 @@
 #include "backup/api/claim_settings.h"
 #include "backup/api/protocol.h"
 #include "base/bytes.h"
-#include "base/search.h"
 #include "cli/io/command_io.h"
 #include "cli/io/progress_bar.h"
 #include "storage/cli/api_stream.h"

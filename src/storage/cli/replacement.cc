@@ -64,8 +64,9 @@ Result<> Replacement::describe_present_data() {
       is_asked &&
       api_.get(volume_route(holder, object_name(claim_.volume()), "contents"), contents_);
   if (is_known && contents_.root["names"].size() == 0) return {};
-  const std::string what = join({is_known ? describe_contents(contents_.root) : "all files",
-                                 " of claim ", claim_.name(), " on node ", holder});
+  const std::string what =
+      join({is_known ? describe_contents(contents_.root) : "all files", " of claim ", claim_.name(),
+            claim_.is_replicated() ? "" : " on node " + holder});
   if (!config_.force && is_known)
     return refused({"the claim has data; use --force to replace ", what});
   if (!config_.force) return {};  // The node refuses if the claim has data.

@@ -37,8 +37,11 @@ Result<> Transfer::begin(api::VolumeTransfer wanted) {
     if (lock && !other.needs_target()) return refused({"the volume is locked: ", lock.string()});
     // A Pod or a backup may have moved a replicated claim to its other node meanwhile.
     const std::optional<api::ReplicationRecord> replicas = api::replication_of(volume_.root);
-    if (replicas && !replicas->primary.empty() && wanted.source.empty())
+    if (replicas && !replicas->primary.empty()) {
+      if (!wanted.source.empty() && replicas->primary != wanted.to)
+        return refused({"the claim has just moved to node ", replicas->primary, "; try again"});
       wanted.from = wanted.to = replicas->primary;
+    }
     state_ = wanted;
     Result<> recorded = api_.record(volume_.root, state_);
     if (recorded || !api_.should_retry(attempt)) return recorded;

@@ -44,17 +44,19 @@ class Attachments {
     if (volume_ ? id_.driver.empty() : !now_.state.lacks(api::kPersistentVolume, {}, name_)) return;
     if (api::needs_attachment(now_.state, id_.driver)) users_ = volume_users(now_.state, *volume_);
     std::map<std::string, std::string> attachments;  // by node
-    api::for_each_related(
-        now_.state, api::related(api::Relation::kAttachmentOfVolume, {name_}),
-        [&](const api::ObjectRef& attachment) {
-          const std::string_view spec = api::skim_value(attachment->text(), {"spec"});
-          if (api::skim(spec, {"source", "persistentVolumeName"}) != name_) return;
-          const std::string_view node = api::skim(spec, {"nodeName"});
-          const std::string own = id_.attachment_name(node);
-          const std::string_view name = attachment->name();
-          if (volume_ ? name == own : name.size() == own.size() && name.starts_with("csi-"))
-            attachments.emplace(node, name);
-        });
+    const api::Related of_volume = api::related(api::Relation::kAttachmentOfVolume, {name_});
+    const api::Key prefix{&api::kVolumeAttachment, {}, "csi-"};  // of all that controllers make
+    api::for_each_related_key(now_.state, of_volume, &prefix, [&](const api::Key& key) {
+      if (!key.name.starts_with(prefix.name)) return false;
+      const api::ObjectRef attachment = now_.state.get(api::kVolumeAttachment, {}, key.name);
+      const std::string_view spec = attachment ? api::skim_value(attachment->text(), {"spec"}) : "";
+      if (api::skim(spec, {"source", "persistentVolumeName"}) != name_) return true;
+      const std::string_view node = api::skim(spec, {"nodeName"});
+      const std::string own = id_.attachment_name(node);
+      if (volume_ ? key.name == own : key.name.size() == own.size())
+        attachments.emplace(node, key.name);
+      return true;
+    });
     is_attached_ = !attachments.empty();
     for (const VolumeUser& user : users_)
       attachments.emplace(user.node, id_.attachment_name(user.node));

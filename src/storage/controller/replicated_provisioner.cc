@@ -4,7 +4,6 @@
 #include "api/pod/claims.h"
 #include "api/quantity.h"
 #include "api/skim.h"
-#include "base/bytes.h"
 #include "base/search.h"
 #include "controllers/owners.h"
 #include "controllers/pods.h"

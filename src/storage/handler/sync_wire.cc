@@ -24,11 +24,6 @@ std::string_view FieldReader::text() {
   return take(is_valid_ ? get_u32(length.data()) : 0);
 }
 
-void put_text(std::string& out, std::string_view text) {
-  put_u32(out, static_cast<uint32_t>(text.size()));
-  out += text;
-}
-
 void put_entry(std::string& out, const ClaimEntry& entry) {
   put_text(out, entry.name);
   put_text(out, entry.link);

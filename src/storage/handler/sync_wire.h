@@ -47,7 +47,6 @@ class FieldReader {
   bool is_valid_ = true;
 };
 
-void put_text(std::string& out, std::string_view text);
 void put_entry(std::string& out, const ClaimEntry& entry);
 bool read_entry(FieldReader& fields, ClaimEntry& entry);  // false: it is malformed
 Error malformed_sync_message();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tests/bench/scheduler/town.h"
 
+#include "api/relations.h"
 #include "base/bytes.h"
 
 namespace coracle::bench {
@@ -18,6 +19,15 @@ void Town::list(const api::Kind& kind, std::string_view ns, api::Visitor& visito
   for (const auto& [key, object] : objects->second) {
     if ((ns.empty() || object->ns() == ns) && !visitor.visit(object)) return;
   }
+}
+
+// A store answers from its index. Without one, the search for a victim's budgets reads all Pods.
+void Town::list_related_keys(api::Related group,
+                             const api::Key* after,
+                             api::KeyVisitor& visitor) const {
+  if (api::relation_of(group) != api::Relation::kSelector ||
+      objects_.contains(&api::kPodDisruptionBudget))
+    State::list_related_keys(group, after, visitor);
 }
 
 void Town::put(const api::Kind& kind, std::string text) {

@@ -23,6 +23,9 @@ class Town final : public api::State, public api::Client, port::TurnEnd {
                      std::string_view ns,
                      std::string_view name) const override;
   void list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const override;
+  void list_related_keys(api::Related group,
+                         const api::Key* after,
+                         api::KeyVisitor& visitor) const override;
   uint64_t version() const override { return version_; }
 
   // --- api::Client

@@ -48,6 +48,7 @@ TEST(LabelSelector, HasACanonicalText) {
   };
   EXPECT_EQ(text("b=2,a in (y,x),!c,d notin (z,w),e"), "a in (x,y),b=2,!c,d notin (w,z),e");
   EXPECT_EQ(text("a!=b"), "a!=b");
+  EXPECT_EQ(text("a.b=1,c<3,a=2,b>4"), "a=2,a.b=1,b>4,c<3");
 }
 
 TEST(LabelSelector, OfAnObjectMatchesNothingWhenAbsentAndAllWhenEmpty) {
@@ -107,6 +108,28 @@ TEST(FieldSelector, RefusesNonsense) {
   for (const char* bad : {"=a", "metadata.name=\\x", "metadata.name=a=b", "metadata.name=a\\"}) {
     EXPECT_EQ(FieldSelector::parse(kThing, bad).error().code, Code::kBadRequest) << bad;
   }
+}
+
+TEST(LabelSelector, SelectsInPlaceAsItsCopyMatches) {
+  json::Tree selector_tree, labels_tree;
+  size_t selected = 0;
+  for (const char* op : {"In", "NotIn", "Exists", "DoesNotExist", "Odd"}) {
+    for (const char* wanted : {"{}", R"({"b":""})"}) {
+      const json::Node selector = *selector_tree.parse(
+          std::string(R"({"matchLabels":)") + wanted +
+          R"(,"matchExpressions":[{"key":"a","operator":")" + op + R"(","values":["x",""]}]})");
+      for (const char* text :
+           {"{}", R"({"a":""})", R"({"a":"x","b":""})", R"({"a":"y","b":"z"})", R"({"b":""})"}) {
+        const json::Node labels = *labels_tree.parse(text);
+        const bool is_selected = LabelSelector::selects(selector, labels);
+        EXPECT_EQ(is_selected, LabelSelector::from_object(selector).matches(labels))
+            << op << wanted << text;
+        selected += is_selected ? 1 : 0;
+      }
+    }
+  }
+  EXPECT_EQ(selected, 14u);
+  EXPECT_FALSE(LabelSelector::selects({}, labels_tree.root()));
 }
 
 }  // namespace

@@ -19,6 +19,7 @@
 #include "pki/certificate.h"
 #include "port/sim/world.h"
 #include "store/store.h"
+#include "tests/sim/plain_store.h"
 
 namespace coracle::apiserver {
 

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/search.h"
 #include "tests/unit/apiserver/bench.h"
 
 namespace coracle::apiserver {
@@ -144,6 +145,72 @@ TEST_F(RequestMemoryTest, ADefaultThatIsNewerThanAnObjectDoesNotKeepItFromBeingD
   EXPECT_EQ(bench_.remove(things + "/a")->status, 200);
   EXPECT_EQ(bench_.merge(things + "/a", R"({"metadata":{"finalizers":null}})")->status, 200);
   EXPECT_EQ(bench_.get(things + "/a")->status, 404);
+}
+
+// So many amounts of extended resources, as members of an object.
+std::string extended_resources(std::string_view prefix, size_t count) {
+  std::string members;
+  for (size_t at = 0; at < count; ++at)
+    members += join({at == 0 ? "\"" : ",\"", prefix, "a.io/r", std::to_string(at), R"(":"1")"});
+  return members;
+}
+
+TEST_F(RequestMemoryTest, AQuotaThatCannotBeReadForLackOfMemoryAllowsNoCreate) {
+  const std::string quotas = "/api/v1/namespaces/default/resourcequotas";
+  const auto created =
+      bench_.create(quotas, join({R"({"metadata":{"name":"large"},"spec":{"hard":{)",
+                                  extended_resources("requests.", 20'000), "}}}"}));
+  ASSERT_EQ(created->status, 201) << created->message();
+  ASSERT_EQ(bench_.create(kTemplates, with_variables(1))->status, 201);
+  bench_.settle();
+  const auto create_quota = [&] { return bench_.create(quotas, R"({"metadata":{"name":"b"}})"); };
+  set_used_memory(63);
+  EXPECT_EQ(create_quota()->status, 429);
+  EXPECT_EQ(bench_.merge(join({kTemplates, "/a"}), R"({"metadata":{"labels":{"a":"b"}}})")->status,
+            200);
+  set_used_memory(10);
+  EXPECT_EQ(create_quota()->status, 201);
+}
+
+TEST_F(RequestMemoryTest, AQuotaHasALimitedNumberOfAmounts) {
+  const auto created = bench_.create("/api/v1/namespaces/default/resourcequotas",
+                                     join({R"({"metadata":{"name":"large"},"spec":{"hard":{)",
+                                           extended_resources("requests.", 20'001), "}}}"}));
+  EXPECT_EQ(created->status, 422);
+  EXPECT_TRUE(contains(created->message(), "may have at most 20000 entries")) << created->message();
+}
+
+TEST_F(RequestMemoryTest, AListThatParsesALargeObjectIsRefusedWhileMemoryIsShort) {
+  constexpr std::string_view kTable = "application/json;as=Table;v=v1;g=meta.k8s.io";
+  const auto created = bench_.create(kTemplates, with_variables(30'000));
+  ASSERT_EQ(created->status, 201);
+  const uint64_t version = *parse_unsigned(created->json()["metadata"]["resourceVersion"].string());
+  const std::string watch =
+      join({kTemplates, "?watch=1&timeoutSeconds=1&resourceVersion=", std::to_string(version - 1)});
+  set_used_memory(63);
+  EXPECT_EQ(bench_.call({.path = kTemplates, .accept = kTable})->status, 429);
+  EXPECT_EQ(bench_.call({.path = watch, .accept = kTable})->json()["object"]["code"].integer(),
+            429);
+  EXPECT_EQ(bench_.get(kTemplates)->json()["items"].size(), 1u);
+  const std::string of_another = watch + "&fieldSelector=metadata.name=b";
+  EXPECT_EQ(bench_.call({.path = of_another, .accept = kTable})->body, "");
+  set_used_memory(10);
+  EXPECT_EQ(bench_.call({.path = kTemplates, .accept = kTable})->json()["rows"].size(), 1u);
+  EXPECT_EQ(bench_.call({.path = watch, .accept = kTable})->json()["type"].string(), "ADDED");
+}
+
+TEST_F(RequestMemoryTest, ALimitRangeThatCannotBeReadForLackOfMemoryAllowsNoPod) {
+  const auto created = bench_.create(
+      "/api/v1/namespaces/default/limitranges",
+      join({R"({"metadata":{"name":"large"},"spec":{"limits":[{"type":"a.io/other","max":{)",
+            extended_resources("", 20'000), "}}]}}"}));
+  ASSERT_EQ(created->status, 201) << created->message();
+  const std::string pod =
+      R"({"metadata":{"name":"a"},"spec":{"containers":[{"name":"c","image":"i"}]}})";
+  set_used_memory(63);
+  EXPECT_EQ(bench_.create(kPods, pod)->status, 429);
+  set_used_memory(10);
+  EXPECT_EQ(bench_.create(kPods, pod)->status, 201);
 }
 
 TEST_F(RequestMemoryTest, APolicyThatCannotBeEvaluatedForLackOfMemoryLetsNothingPass) {

@@ -11,8 +11,8 @@
 #include "api/kinds/checks.h"
 #include "api/kinds/members.h"
 #include "api/meta.h"
-#include "api/schema/processing.h"
 #include "base/bytes.h"
+#include "json/query.h"
 
 namespace coracle::api {
 namespace {
@@ -180,13 +180,6 @@ void validate_binding(json::Node binding, Errors& errors) {
   check_param_ref(spec["paramRef"], errors);
 }
 
-bool lists(json::Node list, std::string_view word) {
-  for (const json::Node each : list) {
-    if (each.string() == word) return true;
-  }
-  return false;
-}
-
 // The kinds that the rules name. As upstream, ten are enough for a type check.
 std::vector<const Kind*> kinds_to_check(json::Node spec) {
   constexpr size_t kKindsMax = 10;
@@ -194,9 +187,9 @@ std::vector<const Kind*> kinds_to_check(json::Node spec) {
   for (const Kind* kind : all_kinds()) {
     bool named = false;
     for (const json::Node rule : spec["matchConstraints"]["resourceRules"])
-      named = named ||
-              (lists(rule["apiGroups"], kind->group) && lists(rule["apiVersions"], kind->version) &&
-               lists(rule["resources"], kind->plural));
+      named = named || (has_item(rule["apiGroups"], kind->group) &&
+                        has_item(rule["apiVersions"], kind->version) &&
+                        has_item(rule["resources"], kind->plural));
     if (named && kinds.size() < kKindsMax) kinds.push_back(kind);
   }
   return kinds;

@@ -7,7 +7,6 @@
 #include "api/kinds/checks.h"
 #include "api/kinds/members.h"
 #include "api/meta.h"
-#include "api/schema/processing.h"
 #include "base/bytes.h"
 
 namespace coracle::api {

@@ -256,8 +256,14 @@ void check_hook_client(json::Node client, const std::string& path, Errors& error
   const json::Node service = client["service"];
   if (static_cast<bool>(url) == static_cast<bool>(service))
     return errors.required(path, "exactly one of url or service is required");
-  if (url) return check_url(url, field(path, "url"), errors);
+  // Each call copies these texts, and so does each error about it.
+  constexpr size_t kAddressBytesMax = 8192;
   const std::string at = field(path, "service");
+  for (const json::Node text : {url, service["name"], service["namespace"], service["path"]}) {
+    if (text.string().size() > kAddressBytesMax)
+      return errors.too_long(field(url ? path : at, text.key()), kAddressBytesMax);
+  }
+  if (url) return check_url(url, field(path, "url"), errors);
   if (service["name"].string().empty())
     errors.required(field(at, "name"), "service name is required");
   if (service["namespace"].string().empty())

@@ -149,12 +149,6 @@ void fill_defaults(json::Node deployment) {
   default_pod_template(deployment["spec"]["template"]);
 }
 
-void prepare(json::Node deployment, json::Node old) {
-  if (old) return;
-  deployment.remove("status");
-  deployment.object("status");
-}
-
 void check_rolling_update(json::Node rolling, Errors& errors) {
   const std::string path = "spec.strategy.rollingUpdate";
   const std::string unavailable_path = field(path, "maxUnavailable");
@@ -198,7 +192,7 @@ constinit const Kind kDeployment{
     .has_status = true,
     .bumps_generation = true,
     .fill_defaults = fill_defaults,
-    .prepare = prepare,
+    .prepare = start_with_empty_status,
     .validate = validate,
     .validate_update = keep_selector,
     .validate_status = validate_workload_status,

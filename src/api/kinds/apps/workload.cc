@@ -28,7 +28,7 @@ void check_selector(json::Node spec, Errors& errors, std::string_view name) {
 
 void check_template_labels(json::Node spec, Errors& errors) {
   const json::Node labels = spec["template"]["metadata"]["labels"];
-  if (!LabelSelector::from_object(spec["selector"]).matches(labels))
+  if (!LabelSelector::selects(spec["selector"], labels))
     errors.invalid(field(kTemplate, "metadata.labels"), labels,
                    "`selector` does not match template `labels`");
 }

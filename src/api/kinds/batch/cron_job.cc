@@ -5,8 +5,8 @@
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
-#include "api/selector.h"
 #include "base/bytes.h"
 
 namespace coracle::api {
@@ -88,8 +88,7 @@ std::string joined_containers(json::Node object, std::string_view member) {
 }
 
 void selector_cell(json::Node object, Wall, json::Writer& out) {
-  const json::Node selector = object["spec"]["jobTemplate"]["spec"]["selector"];
-  out.value(selector ? LabelSelector::from_object(selector).text() : std::string("<none>"));
+  write_selector(object["spec"]["jobTemplate"]["spec"]["selector"], out);
 }
 
 constexpr Column kColumns[] = {
@@ -112,12 +111,6 @@ constexpr Column kColumns[] = {
 
 void fill_defaults(json::Node object) {
   default_job_template(object["spec"]["jobTemplate"]["spec"]);
-}
-
-void prepare(json::Node object, json::Node old) {
-  if (old) return;
-  object.remove("status");
-  object.object("status");
 }
 
 // Names of the IANA database; whether the machine has the zone is seen when the Job is due.
@@ -186,7 +179,7 @@ constinit const Kind kCronJob{.group = "batch",
                               .has_status = true,
                               .bumps_generation = true,
                               .fill_defaults = fill_defaults,
-                              .prepare = prepare,
+                              .prepare = start_with_empty_status,
                               .validate = validate,
                               .warn = warn};
 

@@ -5,7 +5,6 @@
 #include "api/kinds/batch/job_spec.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
-#include "api/kinds/core/pod_template.h"
 #include "api/kinds/members.h"
 #include "api/meta.h"
 #include "api/schema/processing.h"
@@ -162,7 +161,7 @@ void make_selector(json::Node job) {
     generated.set(key, name);
   // A selector that asks for other labels is refused as not generated.
   const json::Node selector = spec.object("selector");
-  if (LabelSelector::from_object(selector).matches(generated))
+  if (LabelSelector::selects(selector, generated))
     selector.object("matchLabels").set(kUidLabel, uid);
 }
 

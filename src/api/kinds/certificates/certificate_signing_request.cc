@@ -98,8 +98,10 @@ constexpr std::string_view kUsages =
 
 // certificates validation ValidateCertificateSigningRequestSignerName
 void check_signer(json::Node signer, std::string_view path, Errors& errors) {
+  constexpr size_t kSignerBytesMax = 571;
   const std::string_view name = signer.string();
   if (name.empty()) return errors.required(path, "signerName must be provided");
+  if (name.size() > kSignerBytesMax) return errors.too_long(path, kSignerBytesMax);
   if (name == "kubernetes.io/legacy-unknown")
     return errors.invalid(path, signer,
                           "the legacy signerName is not allowed via this API version");

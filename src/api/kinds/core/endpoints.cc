@@ -4,7 +4,6 @@
 #include "api/kinds/checks.h"
 #include "api/kinds/members.h"
 #include "api/meta.h"
-#include "base/bytes.h"
 #include "base/ip.h"
 
 namespace coracle::api {

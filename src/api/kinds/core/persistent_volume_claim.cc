@@ -7,7 +7,6 @@
 #include "api/kinds/pod/volume_plugins.h"
 #include "api/meta.h"
 #include "api/quantity.h"
-#include "base/bytes.h"
 
 namespace coracle::api {
 namespace {

@@ -97,12 +97,6 @@ constexpr Column kColumns[] = {
     kAgeColumn,
 };
 
-void prepare(json::Node quota, json::Node old) {
-  if (old) return;
-  quota.remove("status");
-  quota.object("status");
-}
-
 // Definitions can come later, but only in groups of their own, which have a dot.
 void check_counted_resource(std::string_view name, std::string_view path, Errors& errors) {
   if (!name.starts_with("count/")) return;
@@ -185,7 +179,13 @@ void check_scopes(json::Node spec, Scopes& seen, Errors& errors) {
   }
 }
 
+constexpr size_t kAmountsMax = 20'000;  // The controller holds each several times.
+
 void validate(json::Node quota, Errors& errors) {
+  // The message lacks the count, so that a larger quota that is already stored can shrink.
+  if (quota["spec"]["hard"].size() > kAmountsMax)
+    errors.forbidden("spec.hard",
+                     join({"may have at most ", std::to_string(kAmountsMax), " entries"}));
   check_amounts(quota["spec"]["hard"], "spec.hard", errors);
   for (const json::Node amount : quota["spec"]["hard"])
     check_counted_resource(amount.key(), entry("spec.hard", amount.key()), errors);
@@ -209,6 +209,9 @@ void validate(json::Node quota, Errors& errors) {
 }
 
 void validate_update(json::Node quota, json::Node old, Errors& errors) {
+  const size_t count = quota["spec"]["hard"].size();
+  if (count > kAmountsMax && count > old["spec"]["hard"].size())
+    errors.too_many("spec.hard", count, kAmountsMax);
   check_immutable(quota["spec"]["scopes"], old["spec"]["scopes"], "spec.scopes", errors);
 }
 
@@ -229,7 +232,7 @@ constinit const Kind kResourceQuota{.group = "",
                                     .columns = kColumns,
                                     .subresources = bit(Subresource::kStatus),
                                     .has_status = true,
-                                    .prepare = prepare,
+                                    .prepare = start_with_empty_status,
                                     .validate = validate,
                                     .validate_update = validate_update,
                                     .validate_status = validate_status};

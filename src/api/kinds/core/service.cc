@@ -290,12 +290,6 @@ void keep_cluster_ips(json::Node spec, json::Node old) {
     spec.remove("clusterIPs");
 }
 
-bool needs_node_ports(json::Node spec) {
-  if (spec["type"].string() == "NodePort") return true;
-  return spec["type"].string() == "LoadBalancer" &&
-         spec["allocateLoadBalancerNodePorts"].boolean(true);
-}
-
 std::set<int64_t> used_node_ports(json::Node spec) {
   std::set<int64_t> used;
   for (const json::Node port : spec["ports"])

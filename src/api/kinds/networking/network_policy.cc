@@ -4,7 +4,6 @@
 #include "api/kinds/checks.h"
 #include "api/kinds/cidr.h"
 #include "api/meta.h"
-#include "api/selector.h"
 #include "base/bytes.h"
 
 namespace coracle::api {
@@ -68,9 +67,7 @@ constexpr Message kNetworkPolicyMessage{"io.k8s.api.networking.v1.NetworkPolicy"
                                         "NetworkPolicy restricts the traffic of Pods."};
 
 void selector_cell(json::Node policy, Wall, json::Writer& out) {
-  const json::Node selector = policy["spec"]["podSelector"];
-  const std::string text = LabelSelector::from_object(selector).text();
-  out.value(!selector || text.empty() ? std::string("<none>") : text);
+  write_selector(policy["spec"]["podSelector"], out);
 }
 
 constexpr Column kColumns[] = {text_column("Pod-Selector", selector_cell), kAgeColumn};

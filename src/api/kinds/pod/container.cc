@@ -5,7 +5,6 @@
 #include "api/kinds/checks.h"
 #include "api/kinds/core/pod_template.h"
 #include "api/kinds/members.h"
-#include "api/meta.h"
 
 namespace coracle::api {
 namespace {

@@ -7,18 +7,12 @@
 #include "api/kinds/pod/pod_validation.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
+#include "json/query.h"
 
 namespace coracle::api {
 namespace {
 
 constexpr std::string_view kEphemeral = "spec.ephemeralContainers";
-
-json::Node named(json::Node list, std::string_view name) {
-  for (const json::Node each : list) {
-    if (each["name"].string() == name) return each;
-  }
-  return {};
-}
 
 Result<> outcome(json::Node pod, const Errors& errors) {
   if (errors.empty()) return {};
@@ -75,7 +69,7 @@ Result<> validate_ephemeral_containers(json::Node pod, json::Node old) {
   check_ephemeral_containers(pod["spec"]["ephemeralContainers"], kEphemeral, rules, errors);
   for (const json::Node before : old["spec"]["ephemeralContainers"]) {
     const std::string_view name = before["name"].string();
-    const json::Node now = named(pod["spec"]["ephemeralContainers"], name);
+    const json::Node now = find_by(pod["spec"]["ephemeralContainers"], "name", name);
     if (now && json::equal(now, before)) continue;
     errors.forbidden(kEphemeral, join({"existing ephemeral containers \"", name, "\" may not be ",
                                        now ? "changed" : "removed"}));
@@ -92,7 +86,8 @@ Result<> validate_resize(json::Node pod, json::Node old) {
   for (std::string_view list : {"containers", "initContainers"}) {
     for (const json::Node container : pod["spec"][list]) {
       const json::Node now = container["resources"];
-      const json::Node before = named(old["spec"][list], container["name"].string())["resources"];
+      const json::Node before =
+          find_by(old["spec"][list], "name", container["name"].string())["resources"];
       if (json::equal(now, before)) continue;
       if (list == "initContainers" && container["restartPolicy"].string() != "Always" &&
           restarts_on_resize(container))

@@ -2,15 +2,11 @@
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
+#include "api/kinds/members.h"
 #include "api/meta.h"
 
 namespace coracle::api {
 namespace {
-
-void is_amount(json::Node value, std::string_view path, Errors& errors) {
-  if (value.string().starts_with('-'))
-    errors.invalid(path, value, "must be greater than or equal to 0");
-}
 
 constexpr Field kCSIStorageCapacityFields[] = {
     kKindField,
@@ -21,7 +17,7 @@ constexpr Field kCSIStorageCapacityFields[] = {
         .required()
         .must(check_subdomain_name)
         .about("StorageClass that the capacity is for."),
-    quantity("capacity", 4).must(is_amount).about("What is left."),
+    quantity("capacity", 4).must(check_amount).about("What is left."),
     quantity("maximumVolumeSize", 5).about("Size of the largest volume that can be made."),
 };
 constexpr Message kCSIStorageCapacityMessage{

@@ -56,7 +56,6 @@ class DnsForwarder final : port::Alarm {
   bool ask(uint64_t token, const DnsQuery& query, bool stream);
   // Of the file, as last read for a question; in wire form.
   const std::vector<std::string>& search_domains() const { return search_domains_; }
-  size_t under_way() const { return flights_.size(); }
 
  private:
   class Attempt;

@@ -77,12 +77,11 @@ void ReverseNames::build() {
 
 void ReverseNames::add(const api::ObjectRef& object) {
   for (const Ip& address : addresses_of(*object))
-    owners_.emplace(
-        address, api::Key{&object->kind(), std::string(object->ns()), std::string(object->name())});
+    owners_.emplace(address, api::key_of(*object));
 }
 
 void ReverseNames::remove(const api::ObjectRef& object) {
-  const api::Key key{&object->kind(), std::string(object->ns()), std::string(object->name())};
+  const api::Key key = api::key_of(*object);
   for (const Ip& address : addresses_of(*object)) {
     auto [at, end] = owners_.equal_range(address);
     while (at != end)

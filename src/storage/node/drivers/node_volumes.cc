@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "storage/node/drivers/node_volumes.h"
 
-#include <algorithm>
-
 #include "api/skim.h"
 #include "base/log.h"
 #include "pki/digest.h"

@@ -8,6 +8,7 @@
 #include "api/pod/volume_transfer.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/search.h"
 #include "node/disk/mount_table.h"
 #include "port/may_exist.h"
 #include "storage/api/data_history.h"
@@ -76,7 +77,7 @@ bool LocalStorage::is_on_this_node(json::Node volume) const {
 
 void LocalStorage::look(const api::ObjectRef& volume) {
   const std::string name(volume->name());
-  if (under_way_.contains(name)) return;
+  if (under_way_.contains(name) || !contains(volume->after_metadata(), "\"nodeAffinity\":")) return;
   json::Tree tree;
   const json::Node root = volume->parse(tree);
   if (!volume->deleting()) return mark_created(*volume, root);

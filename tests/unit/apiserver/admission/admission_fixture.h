@@ -110,7 +110,7 @@ class AdmissionFixture : public testing::Test {
   ServerOptions options;
   Tokens tokens{clock, random, state, ""};
   Authenticator authenticator{tokens, state, clock};
-  NodePods node_pods{state};
+  NodePods node_pods{state, budget.memory};
   Rbac rbac{state};
   Authorizer authorizer{state, node_pods, rbac};
   ServiceAddresses addresses{state, random, *parse_networks(options.service_cidr),

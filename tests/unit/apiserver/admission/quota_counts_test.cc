@@ -19,10 +19,10 @@ TEST_F(QuotaCountsTest, WhatExistedBeforeTheStartCountsOnceWithoutBeingRead) {
     restarted.start();
     creating(*kind);
     state.reads = 0;
-    expect(restarted.admit(*request), "=9, limited");
+    expect(restarted.admit(parts, *request), "=9, limited");
     EXPECT_LT(state.reads, 9);
     state.erase(*kind, "ns/0");
-    expect(restarted.admit(*request));
+    expect(restarted.admit(parts, *request));
   }
 }
 
@@ -34,20 +34,20 @@ TEST_F(QuotaCountsTest, OnlyPodsInScopeCountAndTheyAreReadOnce) {
   state.put(api::kResourceQuota, "ns/q", quota);
   state.put(api::kResourceQuota, "ns/deleted", quota);
   creating(api::kPod, covered);
-  expect(quotas.admit(*request));
+  expect(quotas.admit(parts, *request));
   state.erase(api::kResourceQuota, "ns/deleted");
   state.put(api::kResourceQuota, "ns/q", quota);
   state.put(api::kPod, "ns/c");
   state.reads = 0;
-  expect(quotas.admit(*request));
+  expect(quotas.admit(parts, *request));
   EXPECT_EQ(state.reads, 1);
   updating(api::kPod, "", covered);
   state.put(api::kPod, "ns/b", covered);
-  expect(quotas.admit(*request), "used: pods=2,");
+  expect(quotas.admit(parts, *request), "used: pods=2,");
   state.put(api::kResourceQuota, "ns/q", "spec: {hard: {pods: 2}}");
-  expect(quotas.admit(*request));
+  expect(quotas.admit(parts, *request));
   creating(api::kPod);
-  expect(quotas.admit(*request), "used: pods=4,");
+  expect(quotas.admit(parts, *request), "used: pods=4,");
 }
 
 TEST_F(QuotaCountsTest, OnlyNewPodsInScopeMustStateWhatIsLimited) {
@@ -59,9 +59,9 @@ TEST_F(QuotaCountsTest, OnlyNewPodsInScopeMustStateWhatIsLimited) {
   for (const auto& [more, refusal] : cases) {
     const std::string members = join({"spec: {containers: [{name: b}, {name: a}], ", more, "}"});
     creating(api::kPod, members);
-    expect(quotas.admit(*request), refusal);
+    expect(quotas.admit(parts, *request), refusal);
     updating(api::kPod, members, "");
-    expect(quotas.admit(*request));
+    expect(quotas.admit(parts, *request));
   }
 }
 
@@ -70,7 +70,7 @@ TEST_F(QuotaCountsTest, ALostPodFreesItsPlaceButStillCountsAsAnObject) {
             "metadata: {deletionTimestamp: '1971-01-01T00:00:00Z', deletionGracePeriodSeconds: 1}");
   state.put(api::kResourceQuota, "ns/q", "spec: {hard: {pods: 1, count/pods: 1}}");
   creating(api::kPod);
-  expect(quotas.admit(*request), "requested: count/pods=1, used");
+  expect(quotas.admit(parts, *request), "requested: count/pods=1, used");
 }
 
 TEST_F(QuotaCountsTest, AResizeCountsInFullAfterAnInfeasibleOneAndAStatusNever) {
@@ -79,12 +79,12 @@ TEST_F(QuotaCountsTest, AResizeCountsInFullAfterAnInfeasibleOneAndAStatusNever) 
       status: {conditions: [{type: PodResizePending, status: 'True', reason: Infeasible}],
         containerStatuses: [{name: c, allocatedResources: {cpu: '1'}}]})";
   updating(api::kPod, stored, "");
-  expect(quotas.admit(*request));
+  expect(quotas.admit(parts, *request));
   request->subresource = api::Subresource::kResize;
-  expect(quotas.admit(*request), "requested: cpu=8");
+  expect(quotas.admit(parts, *request), "requested: cpu=8");
   EXPECT_TRUE(request->object["status"]["conditions"]);
   updating(api::kPod, stored, "status: null", api::Subresource::kStatus);
-  expect(quotas.admit(*request));
+  expect(quotas.admit(parts, *request));
 }
 
 TEST_F(QuotaCountsTest, ASumThatOverflowedIsCountedAgain) {
@@ -93,13 +93,13 @@ TEST_F(QuotaCountsTest, ASumThatOverflowedIsCountedAgain) {
   };
   state.put(api::kResourceQuota, "ns/q", "spec: {hard: {cpu: 1}}");
   creating(api::kPod, asks("1"));
-  expect(quotas.admit(*request));
+  expect(quotas.admit(parts, *request));
   state.put(api::kPod, "ns/small", asks("1"));
   for (const char* path : {"ns/a", "ns/b"})
     state.put(api::kPod, path, asks("5P"));
   for (const char* path : {"ns/a", "ns/b"})
     state.erase(api::kPod, path);
-  expect(quotas.admit(*request), "used: cpu=1,");
+  expect(quotas.admit(parts, *request), "used: cpu=1,");
 }
 
 TEST_F(QuotaCountsTest, StoredObjectsCountOnceTowardsTheResidentTotal) {

@@ -234,6 +234,31 @@ TEST(LimitRange, FillsInWhatContainersLeaveOut) {
             "100m");
 }
 
+std::string many_amounts(size_t count) {
+  std::string amounts;
+  for (size_t i = 0; i < count; ++i)
+    amounts += join({i == 0 ? "{" : ",", R"("example.com/r)", std::to_string(i), R"(":"1")"});
+  return amounts + "}";
+}
+
+TEST(LimitRange, NamesOnlyTheFirstOfManyProblems) {
+  Bench bench;
+  const std::string limits = join({R"({"limits":[{"type":"Pod","min":)", many_amounts(500), "}]}"});
+  ASSERT_EQ(refusal(bench, kRanges, named("l", limits)), "");
+  const std::string message = refusal(bench, kPods, pod_with("p", "{}"));
+  EXPECT_TRUE(message.starts_with("403")) << message;
+  EXPECT_EQ(std::ranges::count(message, ','), 63);
+}
+
+TEST(LimitRange, APodThatCannotTakeAllDefaultsIsRefused) {
+  Bench bench;
+  const std::string limits =
+      join({R"({"limits":[{"type":"Container","default":)", many_amounts(5000), "}]}"});
+  ASSERT_EQ(refusal(bench, kRanges, named("l", limits)), "");
+  const std::string message = refusal(bench, kPods, pod_with("p", "{}"));
+  EXPECT_NE(message.find("than the limit of 2048"), std::string::npos) << message;
+}
+
 TEST(LimitRange, RefusesTooLittleTooMuchAndTooUneven) {
   Bench bench;
   ASSERT_EQ(bench
@@ -270,6 +295,30 @@ TEST(LimitRange, RefusesTooLittleTooMuchAndTooUneven) {
   EXPECT_EQ(claim("3Gi"), join({kClaim, "maximum storage usage per PersistentVolumeClaim is 2Gi, ",
                                 "but request is 3Gi"}));
   EXPECT_EQ(claim("2Gi"), "");
+}
+
+TEST(LimitRanger, LetsADeletedClaimGoThatViolatesIt) {
+  Bench bench;
+  ASSERT_EQ(
+      bench
+          .create(
+              kClaims,
+              named(
+                  "c",
+                  R"({"accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"5Gi"}}})"))
+          ->status,
+      201);
+  ASSERT_EQ(
+      bench
+          .create("/api/v1/namespaces/default/limitranges",
+                  named("l",
+                        R"({"limits":[{"type":"PersistentVolumeClaim","max":{"storage":"1Gi"}}]})"))
+          ->status,
+      201);
+  const std::string claim = join({kClaims, "/c"});
+  ASSERT_EQ(bench.remove(claim)->status, 200);
+  EXPECT_EQ(bench.merge(claim, R"({"metadata":{"finalizers":null}})")->status, 200);
+  EXPECT_EQ(bench.get(claim)->status, 404);
 }
 
 TEST(Quota, AClaimCountsForItsClassUntilItsVolumeIsModified) {

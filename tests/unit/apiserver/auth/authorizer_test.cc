@@ -6,6 +6,7 @@
 #include "apiserver/auth/node_pods.h"
 #include "apiserver/auth/pod_references.h"
 #include "apiserver/auth/rbac.h"
+#include "port/sim/world.h"
 #include "tests/unit/apiserver/yaml_members.h"
 
 namespace coracle::apiserver {
@@ -41,7 +42,8 @@ class AuthorizerTest : public testing::Test {
   }
 
   store::MemoryStore state;
-  NodePods pods{state};
+  port_sim::World world{1};
+  NodePods pods{state, world.machine().budget().memory};
   Rbac rbac{state};
   Authorizer authorizer{state, pods, rbac};
   User user{"system:node:a", {}, {"system:nodes"}, {}};
@@ -158,7 +160,7 @@ TEST_F(AuthorizerTest, APodWithManyReferencesIsReadOnceWhileOtherPodsStart) {
 TEST_F(AuthorizerTest, IndexesReadWhatIsStoredAndSubscribeOnceForTheirLifetime) {
   grant("verbs: [get], nonResourceURLs: [/x]");
   {
-    NodePods own_pods(state);
+    NodePods own_pods(state, world.machine().budget().memory);
     Rbac own_rbac(state);
     own_rbac.start();
     EXPECT_EQ(own_rbac.rules_for(user, "").size(), 1u);
