@@ -3,6 +3,10 @@
 # Sourced by test.sh, test_platforms.sh and test_slice.sh: runs suites side by side, shows their output one after another, and adds their counts.
 . tools/report.sh
 
+# A new message or parent of the commit does not change it.
+hash_of_committed_files() { git rev-parse --short=8 'HEAD^{tree}' 2> /dev/null || echo 1; }
+number_of_seed() { cksum <<< "$1" | cut -d" " -f1; }  # number_of_seed SEED
+
 begin_steps() {  # begin_steps DIRECTORY: for the logs
   results=$1
   rm -rf "$results"

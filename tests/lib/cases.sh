@@ -7,9 +7,21 @@
 select_cases() {  # select_cases SUITE FOLDER [CASE...]: all cases of the folder unless some are named
   local folder
   CASES_SUITE=$1 CASES_FOLDER=$2 CASES=("${@:3}") CASES_FINISHED=0
-  [ ${#CASES[@]} = 0 ] || return 0
-  for folder in "$2"/*/; do
+  [ ${#CASES[@]} != 0 ] || for folder in "$2"/*/; do
     [ ! -d "$folder" ] || [[ $folder == */__pycache__/ ]] || CASES+=("$(basename "$folder")")
+  done
+  [ "${LONG_CASES:-all}" = all ] || skip_other_long_cases
+}
+
+skip_other_long_cases() {  # keeps those of the group $LONG_CASES
+  local each all=("${CASES[@]}")
+  CASES=()
+  for each in "${all[@]}"; do
+    if grep -qE "^[^#$LONG_CASES] +$CASES_SUITE +$each\$" "${LONG_CASES_FILE:-$TOP/tests/long_cases.txt}"; then
+      count_skipped "a long case outside this run's group (LONG_CASES=all runs it)"
+    else
+      CASES+=("$each")
+    fi
   done
 }
 

@@ -39,13 +39,26 @@ touch "$ci/tests/growth/always_by_number.txt"
 printf '%s\n' 'a status [ $CASES = good ]' 'b status [ $CASES = good ]' > "$ci/tests/suites.txt"
 run_ci() {  # run_ci ROW...: of slice.txt
   printf '%s\n' "$@" > "$ci/tests/slice.txt"
-  SEED=${CI_SEED:-1} PATH=$ci/bin:$PATH "$ci/.ci/run" 2> /dev/null
+  PART=${CI_PART-sanitize} SEED=${CI_SEED:-1} PATH=$ci/bin:$PATH "$ci/.ci/run" 2> /dev/null
 }
-expect "7 0 0" "CI with a slice that passes" run_ci 'a 90 good' 'b 90 good'
-expect "6 1 0" "CI with a slice that fails" run_ci 'a 90 good' 'b 90 bad'
-expect "6 0 0" "CI with a case that does not fit" run_ci 'a 90 good' 'b 181 bad'
-expect "5 1 0" "CI with an empty slice" run_ci 'a - too long'
-expect "5 1 0" "CI with a slice of an unknown suite" run_ci 'c 90 good'
-printf '#!/bin/sh\necho "0 passed, 1 failed"; false\n' | tee "$ci/tools/cross.sh" > "$ci/tools/sanitize.sh"
-SAYS="== sanitize" expect "5 1 0" "CI with a failure under the sanitizers" run_ci 'a 90 good'
-CI_SEED=2 SAYS="== armhf-unit" expect "5 1 0" "CI with a failure on ARM" run_ci 'a 90 good'
+expect "4 0 0" "CI with a slice that passes" run_ci 'a 90 good' 'b 90 good'
+expect "3 1 0" "CI with a slice that fails" run_ci 'a 90 good' 'b 90 bad'
+expect "3 0 0" "CI with a case that does not fit" run_ci 'a 90 good' 'b 181 bad'
+expect "2 1 0" "CI with an empty slice" run_ci 'a - too long'
+expect "2 1 0" "CI with a slice of an unknown suite" run_ci 'c 90 good'
+for seed in $(seq 12); do CI_PART='' CI_SEED=$seed run_ci 'a - too long' | sed -n "s/^The part '\([a-z-]*\)'.*/\1/p"; done > "$WORK/parts"
+passes 'equal "the parts of 12 seeds" "$(sort -u "$WORK/parts" | xargs)" "arm-board arm-unit sanitize upgrade"'
+printf '#!/bin/sh\necho "0 passed, 1 failed"; false\n' | tee "$ci"/tools/{cross,sanitize}.sh "$ci/tests/boot/run.sh" > "$ci/tests/upgrade/run.sh"
+CI_PART=sanitize expect "2 1 0" "CI with a failure under the sanitizers" run_ci 'a 90 good'
+CI_PART=arm-board expect "1 1 0" "CI with a failure on the ARM board" run_ci 'a 90 good'
+CI_PART=arm-unit expect "1 1 0" "CI with a failure in the ARM emulator" run_ci 'a 90 good'
+CI_PART=upgrade expect "3 1 0" "CI with a failed upgrade" run_ci 'a 90 good'
+
+# The groups of long cases.
+passes 'while read -r group suite name; do
+  [[ $group == [123] && -e $TOP/tests/$suite/$name/case.sh ]] || fail "no case $name in a group"
+done < <(grep "^[^#]" "$TOP/tests/long_cases.txt")'
+printf '%s\n' '1 self 1' '2 self 2' '2 other 3' > "$WORK/long"
+LONG_CASES_FILE=$WORK/long LONG_CASES=1 expect "2 0 1" "the first group" suite true false true
+LONG_CASES_FILE=$WORK/long LONG_CASES=2 expect "1 1 1" "the second group" suite true false true
+LONG_CASES_FILE=$WORK/long LONG_CASES=all expect "2 1 0" "all groups" suite true false true
