@@ -13,7 +13,6 @@
 namespace coracle::controllers {
 namespace {
 
-constexpr size_t kDeletionsMax = 256;
 constexpr size_t kReadsMax = 8192;
 
 int64_t wanted_pods(const Parsed& owner) {
@@ -44,6 +43,8 @@ api::Plan reduce_workload(const Now& now, const api::Key& key) {
   const Parsed owner = parse(object);
   const bool is_stateful = key.kind == &api::kStatefulSet;
   const auto wanted = static_cast<size_t>(std::max<int64_t>(wanted_pods(owner), 0));
+  // Each reduction follows a read of as many Pods as fit, so it deletes about half that number.
+  const size_t batch = std::clamp<size_t>(now.memory->limit() / 8192, 256, kReadsMax / 4);
   std::vector<std::string> pending;
   std::vector<std::string> running;
   size_t active = 0;
@@ -64,15 +65,15 @@ api::Plan reduce_workload(const Now& now, const api::Key& key) {
           ++active;
           std::vector<std::string>& names =
               api::skim(pod->text(), {"status", "phase"}) == "Running" ? running : pending;
-          if (names.size() < kDeletionsMax) names.push_back(each.name);
+          if (names.size() < batch) names.push_back(each.name);
         }
-        const bool has_enough = pending.size() == kDeletionsMax && active >= wanted + kDeletionsMax;
-        return ++reads < kReadsMax && plan.calls.size() < kDeletionsMax && !has_enough;
+        const bool has_enough = pending.size() == batch && active >= wanted + batch;
+        return ++reads < kReadsMax && plan.calls.size() < batch && !has_enough;
       });
   if (object->deleting()) return plan;  // The garbage collector deletes its Pods, or orphans them.
   const size_t surplus = is_stateful ? active : active - std::min(active, wanted);
   pending.insert(pending.end(), running.begin(), running.end());
-  pending.resize(std::min({surplus, pending.size(), kDeletionsMax}));
+  pending.resize(std::min({surplus, pending.size(), batch}));
   for (const std::string& name : pending) {
     const api::ObjectRef pod = now.state.get(api::kPod, key.ns, name);
     release(owner, pod, plan);  // first, so that it does not count as failed
