@@ -317,6 +317,20 @@ TEST_F(MovedClaimTest, APodThatHasRunProvesThatAVolumeWithoutAnnotationExisted) 
   expect_refusal();
 }
 
+TEST_F(ClaimsTest, AStartReachesTheLastOfManyVolumes) {
+  const std::string elsewhere = replaced(kVolume, "gw-1", std::string(4000, 'x'));
+  for (int i = 0; i < 200; ++i)
+    cluster_.put(api::kPersistentVolume, replaced(elsewhere, "pv-1", "a-" + std::to_string(i)));
+  const std::string going =
+      replaced(kVolume, "name: pv-1", "name: pv-1\n  deletionTimestamp: '2026-01-01T00:00:00Z'");
+  cluster_.put(api::kPersistentVolume, replaced(going, "{phase: Bound}", "{phase: Released}"));
+  ASSERT_TRUE(machine_.disk().make_directories("/data/storage/pv-1", 0777));
+  settle();
+  start();
+  run(seconds(5));
+  EXPECT_FALSE(machine_.disk().stat("/data/storage/pv-1"));
+}
+
 TEST_F(ClaimsTest, ADeletedVolumeLosesItsDirectoryAndThenItsFinalizer) {
   begin();
   cluster_.put(api::kPersistentVolumeClaim, kClaim);

@@ -7,6 +7,7 @@
 #include "api/pod/node_terms.h"
 #include "api/pod/volume_transfer.h"
 #include "base/bytes.h"
+#include "base/limits.h"
 #include "base/log.h"
 #include "base/search.h"
 #include "node/disk/mount_table.h"
@@ -54,8 +55,22 @@ LocalStorage::LocalStorage(NodeContext& node, const NodeVolumes& volumes, KeptDa
       client_(node.client) {}
 
 void LocalStorage::look_at_all() {
-  api::for_each(client_.state(), api::kPersistentVolume, {},
-                [this](const api::ObjectRef& volume) { look(volume); });
+  passes_ = passes_ == 0 ? 1 : 2;
+  if (passes_ == 1) on_turn_end();
+}
+
+void LocalStorage::on_turn_end() {
+  slice_bytes_ = 0;
+  client_.state().list_after(api::kPersistentVolume, std::string(read_until_), *this);
+  if (slice_bytes_ < limits::kSliceBytes) read_until_.clear();
+  if (!read_until_.empty() || --passes_ > 0) node_.ports.clock.at_turn_end(*this);
+}
+
+bool LocalStorage::visit(const api::ObjectRef& volume) {
+  read_until_ = volume->key();
+  slice_bytes_ += volume->bytes();
+  look(volume);
+  return slice_bytes_ < limits::kSliceBytes;
 }
 
 // Volumes that are to be kept lose the finalizer by their controller, with all that lies in them.
