@@ -4,22 +4,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/search.h"
-
 namespace coracle::client {
-
-const Cache::Objects* Cache::of(const api::Kind& kind) const {
-  const auto found = kinds_.find(api::group_resource(kind));
-  return found == kinds_.end() ? nullptr : &found->second;
-}
 
 const Cache::Entry* Cache::find(const api::Kind& kind,
                                 std::string_view ns,
                                 std::string_view name) const {
-  const Objects* objects = of(kind);
-  if (objects == nullptr) return nullptr;
-  const auto found = objects->find({std::string(ns), std::string(name)});
-  return found == objects->end() ? nullptr : &found->second;
+  const auto found = objects_.find(api::storage_key(kind, ns, name));
+  return found == objects_.end() ? nullptr : &found->second;
 }
 
 api::ObjectRef Cache::get(const api::Kind& kind, std::string_view ns, std::string_view name) const {
@@ -28,10 +19,20 @@ api::ObjectRef Cache::get(const api::Kind& kind, std::string_view ns, std::strin
 }
 
 void Cache::list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const {
-  const Objects* objects = of(kind);
-  if (objects == nullptr) return;
-  for (auto at = objects->lower_bound({std::string(ns), {}}); at != objects->end(); ++at) {
-    if (!ns.empty() && at->first.first != ns) return;
+  visit(ns.empty() ? api::storage_prefix(kind) : api::storage_key(kind, ns, {}), {}, visitor);
+}
+
+void Cache::list_after(const api::Kind& kind,
+                       const std::string& after,
+                       api::Visitor& visitor) const {
+  visit(api::storage_prefix(kind), after, visitor);
+}
+
+void Cache::visit(const std::string& prefix,
+                  const std::string& after,
+                  api::Visitor& visitor) const {
+  auto at = objects_.upper_bound(std::max(prefix, after));
+  for (; at != objects_.end() && at->first.starts_with(prefix); ++at) {
     const api::ObjectRef held = at->second.object;
     if (!visitor.visit(held)) return;
   }
@@ -39,8 +40,7 @@ void Cache::list(const api::Kind& kind, std::string_view ns, api::Visitor& visit
 
 std::optional<api::Change> Cache::put(const api::ObjectRef& object) {
   version_ = std::max(version_, object->version());
-  Entry& entry = kinds_[api::group_resource(object->kind())]
-                       [{std::string(object->ns()), std::string(object->name())}];
+  Entry& entry = objects_[object->key()];
   api::ObjectRef& slot = entry.object;
   if (std::exchange(entry.is_doubted, false)) {
     if (slot->version() == object->version() && slot->text() == object->text()) return std::nullopt;
@@ -63,16 +63,14 @@ std::optional<api::Change> Cache::remove_replaced(const api::Object& successor) 
 
 std::optional<api::Change> Cache::remove(const api::Key& key, uint64_t version) {
   version_ = std::max(version_, version);
-  const auto kind = kinds_.find(api::group_resource(*key.kind));
-  if (kind == kinds_.end()) return std::nullopt;
-  const auto found = kind->second.find({key.ns, key.name});
-  if (found == kind->second.end()) return std::nullopt;
+  const auto found = objects_.find(api::storage_key(*key.kind, key.ns, key.name));
+  if (found == objects_.end()) return std::nullopt;
   const auto& [object, is_doubted] = found->second;
   if (version > 0 && object->version() > version && !is_doubted) return std::nullopt;
   api::Change change{api::ChangeType::kDeleted, std::max(version, object->version()), object,
                      object};
   count_bytes({}, object);
-  kind->second.erase(found);
+  objects_.erase(found);
   return change;
 }
 
@@ -84,16 +82,13 @@ void Cache::count_bytes(const api::ObjectRef& added, const api::ObjectRef& remov
 }
 
 void Cache::doubt(const api::Key& key) {
-  Objects& objects = kinds_[api::group_resource(*key.kind)];
-  if (const auto found = objects.find({key.ns, key.name}); found != objects.end())
-    found->second.is_doubted = true;
+  const auto found = objects_.find(api::storage_key(*key.kind, key.ns, key.name));
+  if (found != objects_.end()) found->second.is_doubted = true;
 }
 
 void Cache::doubt_all() {
-  for (auto& [kind, objects] : kinds_) {
-    for (auto& [name, entry] : objects)
-      entry.is_doubted = true;
-  }
+  for (auto& [key, entry] : objects_)
+    entry.is_doubted = true;
 }
 
 }  // namespace coracle::client

@@ -18,6 +18,9 @@ class Cache final : public api::State {
                      std::string_view ns,
                      std::string_view name) const override;
   void list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const override;
+  void list_after(const api::Kind& kind,
+                  const std::string& after,
+                  api::Visitor& visitor) const override;
   bool lacks(const api::Kind& kind, std::string_view ns, std::string_view name) const override {
     return find(kind, ns, name) == nullptr &&
            (&kind != &api::kPod || !deferred_pods_.contains(ns, name));
@@ -38,17 +41,15 @@ class Cache final : public api::State {
   void doubt(const api::Key& key);
 
  private:
-  using Name = std::pair<std::string, std::string>;  // namespace, name
   struct Entry {
     api::ObjectRef object;
     bool is_doubted = false;
   };
-  using Objects = std::map<Name, Entry>;
-  const Objects* of(const api::Kind& kind) const;
+  void visit(const std::string& prefix, const std::string& after, api::Visitor& visitor) const;
   void count_bytes(const api::ObjectRef& added, const api::ObjectRef& removed);
   const Entry* find(const api::Kind& kind, std::string_view ns, std::string_view name) const;
 
-  std::map<std::string, Objects> kinds_;  // by group and plural: an order that is always the same
+  std::map<std::string, Entry> objects_;  // by storage key
   DeferredPods deferred_pods_;
   budget::Shares* shares_ = nullptr;
   size_t bytes_ = 0;  // of the objects

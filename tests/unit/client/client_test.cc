@@ -34,6 +34,31 @@ TEST(Cache, NeverGoesBackInTime) {
   EXPECT_EQ(cache.version(), 8u);
 }
 
+TEST(Cache, ListsOneKindInTheOrderOfStorageKeys) {
+  Cache cache;
+  for (const char* ns : {"d", "d-e", "dd"}) {
+    json::Tree tree;
+    const json::Node root = object(api::kPod, "a", 1)->parse(tree);
+    root["metadata"].set("namespace", ns);
+    cache.put(*api::seal(api::kPod, root, 1));
+  }
+  cache.put(object(api::kSecret, "a", 1));
+  cache.put(object(api::kNode, "a", 1));
+  struct Namespaces final : api::Visitor {
+    bool visit(const api::ObjectRef& each) override {
+      text.append(each->ns()).append(" ");
+      return true;
+    }
+    std::string text;
+  } all, one, rest;
+  cache.list(api::kPod, {}, all);
+  cache.list(api::kPod, "d", one);
+  cache.list_after(api::kPod, api::storage_key(api::kPod, "d-e", "a"), rest);
+  EXPECT_EQ(all.text, "d-e d dd ");
+  EXPECT_EQ(one.text, "d ");
+  EXPECT_EQ(rest.text, "d dd ");
+}
+
 TEST(Cache, ANewUidUnderAnOldNameIsADeletion) {
   const auto pod = [](std::string_view uid, uint64_t version) {
     json::Tree tree;
