@@ -19,6 +19,7 @@ WORK_MIN = 20_000_000
 SETTLED_WORK_MAX = 4_000_000
 # A lone server holds no election. With others, a turn of its event loop that takes this much CPU time would cause one.
 TURN_SECONDS_MAX = 0.75
+AUTOSCALER_PERIOD_SECONDS = 15
 SHORTAGE = "is short of memory"
 PROGRESS_METRICS = {"writes": "etcd_server_proposals_committed_total", "attempts to schedule": "scheduler_schedule_attempts_total"}
 MARKED = "?labelSelector=many%3Dyes"
@@ -29,12 +30,14 @@ DEFINITION = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/customs.ex
 class Trial:
     """One population at one size."""
 
-    def __init__(self, cluster, kinds, population):
+    def __init__(self, cluster, kinds, population, pause=0):
         self.cluster, self.kinds, self.population = cluster, kinds, population
+        self.pause = pause  # for which all objects exist during the creation and the deletion
         self.owner_uid = ""
         self.refusal = None
         self.was_short_of_memory = False
         self.costs = {}
+        self.longest_phase = 0  # in seconds
         self.peaks = collections.Counter()  # of each daemon's heap, in MiB
 
     def prepare(self, name, body):
@@ -182,7 +185,9 @@ class Trial:
         began, term = time.monotonic(), self.metric("coracle_raft_term")
         for daemon in self.cluster.daemons:
             daemon.begin()
+        time.sleep(self.pause if name == "deletion" else 0)
         result = action()
+        time.sleep(self.pause if name == "creation" else 0)
         self.poll(f"the daemons to settle after the {name}", lambda: self.is_settled(0.5) and not self.is_waiting_for_the_machine())
         if name != "restart" and self.metric("coracle_raft_term") != term:
             raise Failed(f"the {name} caused an election")
@@ -192,6 +197,7 @@ class Trial:
             seconds, busiest = daemon.take_longest_turn(self.cluster.symbols)
             if seconds > TURN_SECONDS_MAX:
                 raise Failed(f"in the {name}, the {daemon.role} took {seconds:.1f} s for one turn, as for an election ({busiest})")
+        self.longest_phase = max(self.longest_phase, time.monotonic() - began)
         work = ", ".join(f"{role} {cost.work // 1_000_000}" for (phase, role), cost in self.costs.items() if phase == name)
         counts = ", ".join(f"{sum(self.series(metric))} {what}" for what, metric in PROGRESS_METRICS.items())
         print(f"  {name}: {time.monotonic() - began:.1f} s; millions of work: {work}; so far {counts}",
@@ -222,7 +228,9 @@ class Trial:
 
 def compare(cluster, large, count):
     """Runs the population of `large` with a tenth of `count`. Returns the largest growth, and a description of it."""
-    small = Trial(cluster, large.kinds, large.population)
+    # A short phase could miss all periodic work. A longer pause would hide quadratic work.
+    pause = AUTOSCALER_PERIOD_SECONDS if large.population.is_periodic() and large.longest_phase > AUTOSCALER_PERIOD_SECONDS else 0
+    small = Trial(cluster, large.kinds, large.population, pause)
     small.run(-(-count // FACTOR))
     growth, phases, role = max((large.work(phases, daemon.role) / max(small.work(phases, daemon.role), WORK_MIN), phases, daemon.role)
                                for phases in large.comparable_phases() for daemon in cluster.daemons)
