@@ -16,6 +16,10 @@ for node in silent remote removed; do
 done
 parts() { k get nodes -o custom-columns=:spec.podCIDR | grep '^10\.42\.' | sort -u | wc -l; }
 eventually_equal 5 4 parts
+# While no node is ready, no Pod is evicted. The server's own node cannot be relied on for that: a write that lasts across a step of the
+# clock looks like a hung disk.
+paper steady steady
+k annotate node steady coracle.io/heartbeat-seconds=600
 k annotate node remote coracle.io/evict-after=never
 k delete node removed
 eventually 5 told 'Removing Node removed' -n default
