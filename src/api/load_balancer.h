@@ -16,11 +16,14 @@ inline constexpr std::string_view kSourceRangesAnnotation =
 inline constexpr std::string_view kExcludedFromBalancers =
     "node.kubernetes.io/exclude-from-external-load-balancers";
 
-// No other implementation is named by loadBalancerClass.
+// The loadBalancerClass names no other implementation.
+inline bool is_own_balancer_class(std::string_view name) {
+  return name.empty() || name == "coracle.io/nodes";
+}
+
 inline bool is_balanced_by_nodes(json::Node service) {
-  const std::string_view wanted = service["spec"]["loadBalancerClass"].string();
   return service["spec"]["type"].string() == "LoadBalancer" &&
-         (wanted.empty() || wanted == "coracle.io/nodes");
+         is_own_balancer_class(service["spec"]["loadBalancerClass"].string());
 }
 
 // The class coracle.io/nodes asks for the nodes' addresses even where there is a pool.

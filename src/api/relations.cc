@@ -5,6 +5,7 @@
 #include <bit>
 #include <map>
 
+#include "api/load_balancer.h"
 #include "api/network/address_pool.h"
 #include "api/network/attachments.h"
 #include "api/pod/claims.h"
@@ -256,8 +257,13 @@ void add_service(const Object& service, Groups& groups) {
   add_ingress_addresses(service, groups);
   if (!may_be_load_balancer(service)) return;
   groups.push_back(related(Relation::kBalancer));
+  if (!is_own_balancer_class(skim(service.text(), {"spec", "loadBalancerClass"}))) return;
+  const bool is_served =
+      skim_value(service.text(), {"status", "loadBalancer", "ingress"}).starts_with("[{");
   for_each_element(skim_value(service.text(), {"spec", "ports"}), [&](std::string_view port) {
-    groups.push_back(related(Relation::kBalancer, {skim_value(port, {"port"})}));
+    const std::string_view number = skim_value(port, {"port"});
+    groups.push_back(balancers_with(number, skim(port, {"protocol"}), false));
+    if (is_served) groups.push_back(balancers_with(number, skim(port, {"protocol"}), true));
   });
 }
 
@@ -310,6 +316,11 @@ const Kind* sole_kind_of(Relation relation) {
     if (each == relation) return kind;
   }
   return nullptr;
+}
+
+Related balancers_with(std::string_view port, std::string_view protocol, bool are_served) {
+  return related(Relation::kBalancer,
+                 {port, protocol.empty() ? "TCP" : protocol, are_served ? "served" : ""});
 }
 
 bool has_relations_beside_owners(const Kind& kind) {

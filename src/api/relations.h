@@ -31,7 +31,7 @@ enum class Relation : uint8_t {
   kBudget,           // a PodDisruptionBudget: namespace
   kAggregatingRole,  // a ClusterRole with an aggregationRule: none
   kAutoscaler,  // an autoscaler: namespace, and its target's name unless that is a custom resource
-  kBalancer,    // a Service of type LoadBalancer: none, or one of its ports
+  kBalancer,    // a Service of type LoadBalancer: none, or see balancers_with()
   kIngressHolder,       // a Service: an address in its status
   kPoolHolder,          // a Service: such an address that it has from the pool
   kLabelledPod,         // a Pod: see by_labels()
@@ -74,6 +74,9 @@ std::vector<Related> by_labels(const State& state,
 // The groups that together hold all objects of `kind` whose selector matches the object's labels.
 std::vector<Related> selectors_of(const Kind& kind, const Object& object);
 std::vector<Related> selectors_of(const Kind& kind, std::string_view ns, json::Node labels);
+
+// The Services of our own class with that port, or only those of them that have an address.
+Related balancers_with(std::string_view port, std::string_view protocol, bool are_served);
 
 // The groups that together hold the free volumes that may fit the claim, those of smaller volumes
 // first.

@@ -35,8 +35,9 @@ bool is_served(json::Node service) {
   return service["status"]["loadBalancer"]["ingress"].size() > 0;
 }
 
-api::Related balancers_with(json::Node port) {
-  return api::related(api::Relation::kBalancer, {std::to_string(port["port"].integer())});
+api::Related balancers_with(json::Node port, bool are_served = false) {
+  return api::balancers_with(std::to_string(port["port"].integer()), port["protocol"].string(),
+                             are_served);
 }
 
 using Ports = std::set<std::pair<int64_t, std::string_view>>;
@@ -48,7 +49,8 @@ bool has_any_port(json::Node service, const Ports& ports) {
   return false;
 }
 
-// The first Service that has a better claim to one of the ports.
+// A Service with a better claim to one of the ports: one that is served, or else an earlier one.
+// The index has them in that order, so no search goes past the Service itself.
 api::ObjectRef find_rival(const Now& now, const Parsed& service) {
   Ports ports;
   for (const json::Node port : service.node["spec"]["ports"])
@@ -56,18 +58,20 @@ api::ObjectRef find_rival(const Now& now, const Parsed& service) {
   api::ObjectRef rival;
   std::set<api::Key> seen;
   const auto goes_on = [&](const api::Key& key) {
+    if (key.ns == service.ref->ns() && key.name == service.ref->name()) return false;
     const api::ObjectRef object =
         seen.insert(key).second ? now.state.get(api::kService, key.ns, key.name) : api::ObjectRef();
     if (!object || object->deleting()) return true;
     const Parsed other = parse(object);
-    const bool goes_first = is_served(other.node) == is_served(service.node)
-                                ? object->key() < service.ref->key()
-                                : is_served(other.node);
-    if (goes_first && is_ours(now, other.node) && has_any_port(other.node, ports)) rival = object;
+    if (is_ours(now, other.node) && has_any_port(other.node, ports)) rival = object;
     return !rival;
   };
-  for (const json::Node port : service.node["spec"]["ports"]) {
-    if (!rival) api::for_each_related_key(now.state, balancers_with(port), nullptr, goes_on);
+  for (const bool are_served : {true, false}) {
+    if (!are_served && is_served(service.node)) break;
+    for (const json::Node port : service.node["spec"]["ports"]) {
+      if (!rival)
+        api::for_each_related_key(now.state, balancers_with(port, are_served), nullptr, goes_on);
+    }
   }
   return rival;
 }

@@ -11,35 +11,12 @@
 #include "tests/unit/controllers/census_of.h"
 #include "tests/unit/controllers/cluster.h"
 #include "tests/unit/controllers/manifest.h"
+#include "tests/unit/controllers/watched.h"
 
 namespace coracle::controllers {
 namespace {
 
-// Tells which names were read.
-class Watched final : public api::State {
- public:
-  explicit Watched(const testing::Cluster& cluster) : cluster_(cluster) {}
-  api::ObjectRef get(const api::Kind& kind,
-                     std::string_view ns,
-                     std::string_view name) const override {
-    read += join({name, " "});
-    return cluster_.get(kind, ns, name);
-  }
-  void list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const override {
-    read += join({"every ", kind.name, " "});
-    cluster_.list(kind, ns, visitor);
-  }
-  void list_related_keys(api::Related group,
-                         const api::Key* after,
-                         api::KeyVisitor& visitor) const override {
-    cluster_.list_related_keys(group, after, visitor);
-  }
-  uint64_t version() const override { return cluster_.version(); }
-  mutable std::string read;
-
- private:
-  const testing::Cluster& cluster_;
-};
+using testing::Watched;
 
 struct Still final : Ages {
   Duration since_change(const api::Object&) const override { return {}; }
