@@ -12,20 +12,24 @@
 namespace coracle::apiserver {
 namespace {
 
-constexpr uint64_t kFewMax = 100;
-constexpr uint64_t kClassesMax = 500;
-constexpr const api::Kind* kConsultedKinds[] = {
-    &api::kResourceQuota, &api::kLimitRange,  &api::kPriorityClass, &api::kStorageClass,
-    &api::kIngressClass,  &api::kServiceCIDR, &api::kUpdatePlan};
+struct Limit {
+  const api::Kind* kind;
+  uint64_t objects;
+};
+constexpr Limit kLimits[] = {
+    {&api::kResourceQuota, 100}, {&api::kLimitRange, 100},   {&api::kServiceCIDR, 100},
+    {&api::kPriorityClass, 500}, {&api::kStorageClass, 500}, {&api::kIngressClass, 500},
+    {&api::kUpdatePlan, 500},    {&api::kAPIService, 2000}};  // Each custom version may have one.
 
 }  // namespace
 
 Result<> limit_consulted_objects(Parts& parts, Request& request) {
   const api::Kind& kind = *request.kind;
-  if (std::ranges::count(kConsultedKinds, &kind) == 0 || request.http.path.empty()) return {};
+  const Limit* found = std::ranges::find(kLimits, &kind, &Limit::kind);
+  if (found == std::end(kLimits) || request.http.path.empty()) return {};
   const std::string prefix =
       join({api::storage_prefix(kind), request.ns, kind.namespaced ? "/" : ""});
-  const uint64_t limit = kind.namespaced || &kind == &api::kServiceCIDR ? kFewMax : kClassesMax;
+  const uint64_t limit = found->objects;
   // If they cannot be counted, a new one may be what repairs the damage.
   if (const Result<uint64_t> count = parts.store.count(prefix, {}); !count || *count < limit)
     return {};

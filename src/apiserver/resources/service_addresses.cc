@@ -54,8 +54,6 @@ void ServiceAddresses::load() {
   });
   api::for_each(store_, api::kServiceCIDR, {},
                 [this](const api::ObjectRef& object) { update_range(*object, true); });
-  api::for_each(store_, api::kIPAddress, {},
-                [this](const api::ObjectRef& object) { update_reservation(*object, true); });
 }
 
 Result<> ServiceAddresses::fill(json::Node service,
@@ -108,10 +106,15 @@ std::vector<ServiceAddresses::Range> ServiceAddresses::open_ranges(bool six) con
   return all;
 }
 
+// An IPAddress object reserves its address, for the Service that it names or for none.
 bool ServiceAddresses::is_free(const Ip& address, const std::string& owner) const {
-  const auto reserved = reserved_.find(address);
-  if (reserved != reserved_.end() && reserved->second != owner) return false;
-  return !addresses_.held_by_other(address, owner);
+  if (addresses_.held_by_other(address, owner)) return false;
+  const api::ObjectRef reservation = store_.get(api::kIPAddress, {}, address.text());
+  if (!reservation) return true;
+  json::Tree tree;
+  const json::Node parent = api::parse_part(*reservation, {"spec", "parentRef"}, tree);
+  return parent["resource"].string() == "services" && parent["group"].string().empty() &&
+         owner == join({parent["namespace"].string(), "/", parent["name"].string()});
 }
 
 // Returns the addresses that `old` does not have.
@@ -199,24 +202,10 @@ void ServiceAddresses::update_range(const api::Object& object, bool exists) {
   added_[name] = std::move(ranges);
 }
 
-void ServiceAddresses::update_reservation(const api::Object& object, bool exists) {
-  const std::optional<Ip> address = parse_ip(object.name());
-  if (!address) return;
-  reserved_.erase(*address);
-  if (!exists) return;
-  json::Tree tree;
-  const json::Node parent = object.parse(tree)["spec"]["parentRef"];
-  const bool is_service =
-      parent["resource"].string() == "services" && parent["group"].string().empty();
-  reserved_[*address] =
-      is_service ? join({parent["namespace"].string(), "/", parent["name"].string()}) : "";
-}
-
 void ServiceAddresses::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
   const bool exists = change.type != api::ChangeType::kDeleted;
   if (&object.kind() == &api::kServiceCIDR) update_range(object, exists);
-  if (&object.kind() == &api::kIPAddress) update_reservation(object, exists);
   if (&object.kind() != &api::kService) return;
   json::Tree before;
   json::Tree after;

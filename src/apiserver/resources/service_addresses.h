@@ -62,7 +62,6 @@ class ServiceAddresses final {
   Result<Choice> find_free(bool six, const std::string& owner);
   void update(const std::string& owner, json::Node before, json::Node after);
   void update_range(const api::Object& object, bool exists);
-  void update_reservation(const api::Object& object, bool exists);
 
   store::Store& store_;
   port::Random& random_;
@@ -71,7 +70,6 @@ class ServiceAddresses final {
   NodePorts node_ports_;
   Allocations<Ip> addresses_;
   std::map<std::string, std::vector<Cidr>> added_;  // the ServiceCIDRs that give out addresses
-  std::map<Ip, std::string> reserved_;  // by IPAddress objects; for this Service, or for none
   Handle subscription_;
 };
 

@@ -24,5 +24,21 @@ TEST(ConsultedObjects, AreCountedInEachNamespace) {
   EXPECT_EQ(create("default", 100)->status, 201);
 }
 
+TEST(ConsultedObjects, ApiServicesLeaveRoomForEveryCustomVersion) {
+  Bench bench;
+  const auto create = [&bench](int number) {
+    const std::string group = join({"g", std::to_string(number), ".example.com"});
+    return bench.create(
+        "/apis/apiregistration.k8s.io/v1/apiservices",
+        join({R"({"metadata":{"name":"v1.)", group, R"("},"spec":{"group":")", group,
+              R"(","version":"v1","groupPriorityMinimum":1,"versionPriority":1}})"}));
+  };
+  int created = 0;
+  while (created <= 2000 && create(created)->status == 201)
+    ++created;
+  EXPECT_GT(created, 1900);
+  EXPECT_TRUE(create(created)->message().ends_with("a cluster may have at most 2000 apiservices"));
+}
+
 }  // namespace
 }  // namespace coracle::apiserver
