@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "base/limits.h"
+#include "api/slice.h"
 
 namespace coracle::api {
 
@@ -23,23 +23,14 @@ void Informer::stop() {
 
 void Informer::on_turn_end() {
   if (!client_.state().is_indexed()) return clock_.at_turn_end(*this);
-  bytes_ = 0;
-  while (!synced() && bytes_ < limits::kSliceBytes) {
-    client_.state().list_after(*kinds_[told_.first], told_.second, *this);
-    if (bytes_ < limits::kSliceBytes) told_ = {told_.first + 1, {}};
-  }
+  Slice slice({&listener_, &Informed::on_found});
+  while (!synced() && slice.read(client_.state(), *kinds_[told_.first], told_.second))
+    ++told_.first;
   read_[told_] = client_.state().version();
   if (synced())
     listener_.on_synced();
   else
     clock_.at_turn_end(*this);
-}
-
-bool Informer::visit(const ObjectRef& object) {
-  told_.second = object->key();
-  bytes_ += object->bytes();
-  listener_.on_found(object);
-  return bytes_ < limits::kSliceBytes;
 }
 
 // The state shows a change before the feed tells of it.

@@ -27,7 +27,7 @@ class Informed {
   ~Informed() = default;
 };
 
-class Informer final : Visitor, port::TurnEnd {
+class Informer final : port::TurnEnd {
  public:
   Informer(Client& client, port::Clock& clock, Informed& listener)
       : client_(client),
@@ -46,14 +46,12 @@ class Informer final : Visitor, port::TurnEnd {
   using Place = std::pair<size_t, std::string>;  // in kinds_, storage key
   void on_change(const Change& change);
   void on_turn_end() override;
-  bool visit(const ObjectRef& object) override;
 
   Client& client_;
   port::Clock& clock_;
   Informed& listener_;
   std::vector<const Kind*> kinds_;
   Place told_;                      // all up to here
-  size_t bytes_ = 0;                // read in this turn
   std::map<Place, uint64_t> read_;  // where each turn came to, and the version of the state then
   Handle subscription_;
 };

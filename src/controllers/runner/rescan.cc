@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "base/limits.h"
+#include "api/slice.h"
 
 namespace coracle::controllers {
 namespace {
@@ -50,22 +50,17 @@ void Rescan::begin() {
 void Rescan::read_slice(const api::State& state, Mono now) {
   if (const std::optional<Mono> at = due_at(); at && *at <= now) begin();
   if (!is_running()) return;
-  for (slice_bytes_ = 0; !kinds_.empty(); kinds_.pop_back()) {
-    state.list_after(*kinds_.back(), std::string(after_), *this);
-    if (slice_bytes_ >= limits::kSliceBytes) return;
-    after_.clear();
+  for (api::Slice slice({this, &Rescan::on_object}); !kinds_.empty(); kinds_.pop_back()) {
+    if (!slice.read(state, *kinds_.back(), after_)) return;
   }
   scanning_.clear();
   not_before_ = now + kPauseBetweenPasses;
 }
 
-bool Rescan::visit(const api::ObjectRef& object) {
-  after_ = object->key();
-  slice_bytes_ += object->bytes();
+void Rescan::on_object(const api::ObjectRef& object) {
   for (const Controller* controller : scanning_) {
     if (watches(*controller, object->kind())) listener_.on_rescanned(*controller, object);
   }
-  return slice_bytes_ < limits::kSliceBytes;
 }
 
 }  // namespace coracle::controllers

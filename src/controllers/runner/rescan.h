@@ -12,7 +12,7 @@
 
 namespace coracle::controllers {
 
-class Rescan final : api::Visitor {
+class Rescan final {
  public:
   class Listener {
    public:
@@ -33,7 +33,7 @@ class Rescan final : api::Visitor {
   void read_slice(const api::State& state, Mono now);  // does nothing unless one runs or is due
 
  private:
-  bool visit(const api::ObjectRef& object) override;
+  void on_object(const api::ObjectRef& object);
   void begin();
 
   Listener& listener_;
@@ -43,7 +43,6 @@ class Rescan final : api::Visitor {
   std::set<const Controller*> scanning_;
   std::vector<const api::Kind*> kinds_;  // that remain; the last is being read
   std::string after_;
-  size_t slice_bytes_ = 0;
 };
 
 }  // namespace coracle::controllers

@@ -6,8 +6,8 @@
 #include "api/pod/claims.h"
 #include "api/pod/node_terms.h"
 #include "api/pod/volume_transfer.h"
+#include "api/slice.h"
 #include "base/bytes.h"
-#include "base/limits.h"
 #include "base/log.h"
 #include "base/search.h"
 #include "node/disk/mount_table.h"
@@ -60,17 +60,9 @@ void LocalStorage::look_at_all() {
 }
 
 void LocalStorage::on_turn_end() {
-  slice_bytes_ = 0;
-  client_.state().list_after(api::kPersistentVolume, std::string(read_until_), *this);
-  if (slice_bytes_ < limits::kSliceBytes) read_until_.clear();
-  if (!read_until_.empty() || --passes_ > 0) node_.ports.clock.at_turn_end(*this);
-}
-
-bool LocalStorage::visit(const api::ObjectRef& volume) {
-  read_until_ = volume->key();
-  slice_bytes_ += volume->bytes();
-  look(volume);
-  return slice_bytes_ < limits::kSliceBytes;
+  api::Slice slice({this, &LocalStorage::look});
+  if (!slice.read(client_.state(), api::kPersistentVolume, read_until_) || --passes_ > 0)
+    node_.ports.clock.at_turn_end(*this);
 }
 
 // Volumes that are to be kept lose the finalizer by their controller, with all that lies in them.

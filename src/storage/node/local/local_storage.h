@@ -20,14 +20,14 @@
 
 namespace coracle::node {
 
-class LocalStorage final : api::Visitor, port::TurnEnd {
+class LocalStorage final : port::TurnEnd {
  public:
   LocalStorage(NodeContext& node, const NodeVolumes& volumes, KeptData& kept);
   LocalStorage(const LocalStorage&) = delete;
   LocalStorage& operator=(const LocalStorage&) = delete;
 
   void look(const api::ObjectRef& volume);
-  void look_at_all();  // Of many volumes, all but the first are read in later turns.
+  void look_at_all();  // The first slice is read at once, and the others in later turns.
   // Records that the directories of a Pod that has run existed, so that no other Pod gets empty
   // ones in their place. The queue is the one that prepares Pods.
   void remember_used_claims(json::Node pod, port::JobQueue& job_queue);
@@ -36,7 +36,6 @@ class LocalStorage final : api::Visitor, port::TurnEnd {
   enum class Presence : uint8_t { kUnknown, kMissing, kPresent };
 
   void on_turn_end() override;
-  bool visit(const api::ObjectRef& volume) override;
   template <class Work, class Done>
   void use_directory(port::JobQueue& job_queue, std::string volume, Work work, Done done);
   void annotate(const std::string& name, uint64_t version, Presence found);
@@ -61,7 +60,6 @@ class LocalStorage final : api::Visitor, port::TurnEnd {
   bool has_failed_write_ = false;
   size_t passes_ = 0;  // over all volumes: the one under way, and one after it
   std::string read_until_;
-  size_t slice_bytes_ = 0;
   port::JobHandle jobs_;
   api::Writer writer_{client_,
                       node_.ports.clock,
