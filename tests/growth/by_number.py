@@ -21,6 +21,7 @@ SETTLED_WORK_MAX = 4_000_000
 TURN_SECONDS_MAX = 0.75
 AUTOSCALER_PERIOD_SECONDS = 15
 SHORTAGE = "is short of memory"
+TOO_MANY_LINKS = "variables of Services (see enableServiceLinks): the container exceeds the limit of"
 PROGRESS_METRICS = {"writes": "etcd_server_proposals_committed_total", "attempts to schedule": "scheduler_schedule_attempts_total"}
 MARKED = "?labelSelector=many%3Dyes"
 NAMESPACE = "/api/v1/namespaces/" + examples.NAMESPACE
@@ -95,10 +96,13 @@ class Trial:
         return [pod and pod["status"].get("containerStatuses", [{}])[0] for pod in pods]
 
     def restart(self):
-        """Both devices lose power, and their Pods must run again."""
+        """Both devices lose power, and their Pods must run again, unless the variables of thousands of Services exceed their limit."""
+        def is_back(container):
+            state = container.get("state", {})
+            return (container.get("restartCount") and "running" in state) or TOO_MANY_LINKS in state.get("waiting", {}).get("message", "")
+
         self.cluster.restart()
-        self.poll("the resident Pods to run again",
-                  lambda: all(each and each.get("restartCount") and "running" in each["state"] for each in self.residents()))
+        self.poll("the resident Pods to run again", lambda: all(each and is_back(each) for each in self.residents()))
 
     def first_of(self, url):
         with self.cluster.not_counted():  # A selector may read all objects.

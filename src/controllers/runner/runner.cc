@@ -42,7 +42,7 @@ constexpr size_t kMemoriesMax = 2048;
 constexpr Duration kRetryDelayMax = seconds(60);
 constexpr Duration kPausePerRetry = milliseconds(50);
 constexpr Duration kRetryPassDelayMax = minutes(60);
-constexpr Backoff kRetryBackoff(milliseconds(10), kRetryDelayMax);
+constexpr Duration kFirstRetryDelay = milliseconds(10);
 
 constexpr uint32_t kPlanBounds[] = {1, 10, 100, 1000};
 constinit metrics::Family queue_depths({metrics::Endpoint::kServer, metrics::Type::kGauge,
@@ -546,8 +546,9 @@ void Runner::note_failure(Run& run, size_t call, const Error& error) {
       error.code == Code::kAlreadyExists || is_ending_namespace(error))
     return;
   // A drain expects to wait for a disruption budget.
-  if (!failures_.contains(run.task) &&
-      !has_reason(error, "DisruptionBudget")) {  // once, not at every try
+  if (!failures_.contains(run.task) && !has_reason(error, "DisruptionBudget") &&
+      failure_lines_.allows(run.task.controller->name, clock_.now())) {
+    failure_lines_.spend(run.task.controller->name, clock_.now());
     log_api_error("controllers: API request failed", error,
                   {kv("controller", run.task.controller->name), kv("key", run.task.key.name)});
   }
@@ -582,8 +583,11 @@ void Runner::retry(const Task& task, std::optional<Refusal> refusal, bool may_su
                                                            kRetryDelayMax, kRetryPassDelayMax);
     return set_timer();
   }
+  // Each refusal writes an Event, so many refused tasks share the rate of retries of one.
+  const size_t sharers = refusal && failures_.is_among_many(task) ? failures_.size() : 1;
+  const Backoff backoff(kFirstRetryDelay * static_cast<int64_t>(sharers), kRetryDelayMax);
   const uint32_t times = failures_.add(task, std::move(refusal));
-  delay(task, may_succeed_soon ? kRetryBackoff.after(times) : kRetryDelayMax);
+  delay(task, may_succeed_soon ? backoff.after(times) : kRetryDelayMax);
 }
 
 void Runner::start_retry_passes(Mono until) {

@@ -17,6 +17,7 @@
 #include "api/pacer.h"
 #include "api/turn_budget.h"
 #include "base/time_zone.h"
+#include "budget/rate_limit.h"
 #include "controllers/census.h"
 #include "controllers/chronicle.h"
 #include "controllers/controller.h"
@@ -159,6 +160,7 @@ class Runner final : api::Informed,
   std::map<uint64_t, Run> running_;
   std::map<Task, uint64_t> running_tasks_;
   TaskFailures failures_;
+  budget::RateLimit failure_lines_{{100, minutes(100)}};  // in the log, for each controller
   DelayedTasks delayed_;
   std::map<Task, Mono> resting_;  // until then, after a plan that has read much
   Rescan rescan_{*this};

@@ -51,14 +51,17 @@ bool TaskFailures::contains(const Task& task) const {
 
 bool TaskFailures::has_room_for(const Task& task, size_t bytes_max) const {
   if (contains(task) || (counts_.size() < kTasksMax && bytes() <= bytes_max)) return true;
-  if (counts_.size() >= kTasksMax + kReservedTasks) return false;
+  return counts_.size() < kTasksMax + kReservedTasks && !is_among_many(task);
+}
+
+bool TaskFailures::is_among_many(const Task& task) const {
   const std::string name = encode_task(task);
   const std::string_view prefix = std::string_view(name).substr(0, name.find('\0', 1) + 1);
   size_t neighbours = 0;
   for (auto each = counts_.lower_bound(prefix);
        each && each->starts_with(prefix) && neighbours < kReservedPerNamespace; each.next())
     ++neighbours;
-  return neighbours < kReservedPerNamespace;
+  return neighbours == kReservedPerNamespace;
 }
 
 const Refusal* TaskFailures::refusal_of(const Task& task) const {

@@ -20,6 +20,8 @@ class TaskFailures {
   const Refusal* refusal_of(const Task& task) const;  // null: none is known
   // Each is retried every minute, so their number is limited. A namespace with few has a reserve.
   bool has_room_for(const Task& task, size_t bytes_max) const;
+  bool is_among_many(const Task& task) const;  // failures of its namespace
+  size_t size() const { return counts_.size(); }
   size_t bytes() const { return counts_.bytes() + refusal_bytes_; }
 
  private:

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
+#include "base/log.h"
 #include "base/search.h"
 #include "controllers/pods.h"
 #include "port/sim/world.h"
@@ -261,6 +262,37 @@ TEST_F(RunnerRuns, RetriesThousandsOfRefusedOwnersAtABoundedRate) {
   runner_.retry_now();
   settle(seconds(61));
   EXPECT_EQ(count(api::kPod), kOwners);
+}
+
+TEST_F(RunnerRuns, ManyRefusedOwnersSkipTheQuickRetriesButThoseOfAnotherNamespaceDoNot) {
+  cluster_.refused_kind = &api::kPod;
+  cluster_.refused_with = "exceeded quota: q";
+  for (size_t i = 0; i < 1000; ++i)
+    put("replicaset d/web-" + std::to_string(i) + " replicas=1");
+  runner_.start();
+  settle(seconds(20));
+  EXPECT_LT(creates(api::kPod), 4000u);
+  put("replicaset other/web replicas=1");
+  settle(seconds(2));
+  EXPECT_GE(std::ranges::count_if(client_.submitted,
+                                  [](const api::Call& call) {
+                                    return call.key.kind == &api::kPod && call.key.ns == "other";
+                                  }),
+            5);
+}
+
+TEST_F(RunnerRuns, ThousandsOfRefusedOwnersDoNotFloodTheLog) {
+  static size_t lines;
+  lines = 0;
+  set_log_sink([](Level, std::string_view line) { lines += contains(line, "short of memory"); });
+  cluster_.refused_kind = &api::kPod;
+  cluster_.refused_with = "short of memory";
+  for (size_t i = 0; i < 2000; ++i)
+    put("replicaset d/web-" + std::to_string(i) + " replicas=1");
+  runner_.start();
+  settle(minutes(3));
+  EXPECT_GE(lines, 100u);
+  EXPECT_LE(lines, 103u);
 }
 
 TEST_F(RunnerRuns, FurtherFailuresDoNotPostponeTheRetryOfUntrackedOnes) {
