@@ -5,6 +5,7 @@
 #include "api/schema/processing.h"
 #include "api/selector.h"
 #include "base/bytes.h"
+#include "base/separated.h"
 #include "base/sort.h"
 
 namespace coracle::api {
@@ -126,15 +127,6 @@ Result<std::vector<std::string>> take_values(Lexer& lexer) {
   sort(values);
   values.erase(std::unique(values.begin(), values.end()), values.end());
   return values;
-}
-
-std::string joined(const std::vector<std::string>& values) {
-  std::string out;
-  for (const std::string& value : values) {
-    if (!out.empty()) out += ',';
-    out += value;
-  }
-  return out;
 }
 
 bool contains(const std::vector<std::string>& values, std::string_view value) {
@@ -294,7 +286,7 @@ std::string LabelSelector::text() const {
     if (r->values.size() == 1) {
       out += join({kSigns[static_cast<size_t>(r->op)], r->values[0]});
     } else {
-      out += join({r->op == Operator::kIn ? " in (" : " notin (", joined(r->values), ")"});
+      out += join({r->op == Operator::kIn ? " in (" : " notin (", separated(r->values, ","), ")"});
     }
   }
   return out;

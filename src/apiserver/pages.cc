@@ -11,6 +11,7 @@
 #include "apiserver/server.h"
 #include "base/bytes.h"
 #include "base/pieces.h"
+#include "http/syntax.h"
 #include "json/writer.h"
 #include "pki/token.h"
 
@@ -23,11 +24,6 @@ constexpr std::string_view kAggregated =
 
 Reply nothing_here() {
   return {404, {}, "404 page not found\n", kText};
-}
-
-bool below(std::string_view path, std::string_view root) {
-  if (!path.starts_with(root)) return false;
-  return path.size() == root.size() || path[root.size()] == '/';
 }
 
 std::string parameter(const Request& request, std::string_view wanted) {
@@ -62,19 +58,19 @@ Result<Next> Pages::answer(Exchange& exchange) {
   Reply reply;
   if (path == "/version" || path == "/version/") {
     reply = version();
-  } else if (below(path, "/livez")) {
+  } else if (http::is_at_or_below(path, "/livez")) {
     reply = health(request, "/livez");
-  } else if (below(path, "/readyz")) {
+  } else if (http::is_at_or_below(path, "/readyz")) {
     reply = health(request, "/readyz");
-  } else if (below(path, "/healthz")) {
+  } else if (http::is_at_or_below(path, "/healthz")) {
     reply = health(request, "/healthz");
   } else if (path == "/metrics/slis") {
     reply = health(request, "/metrics/slis");
-  } else if (below(path, "/api") || below(path, "/apis")) {
+  } else if (http::is_at_or_below(path, "/api") || http::is_at_or_below(path, "/apis")) {
     reply = discovery(request);
   } else if (path == "/openapi/v2") {
     return openapi_v2(exchange);
-  } else if (below(path, "/openapi/v3")) {
+  } else if (http::is_at_or_below(path, "/openapi/v3")) {
     reply = openapi(request);
   } else if (path == "/.well-known/openid-configuration") {
     reply = issuer();

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/separated.h"
 #include "cli/cli.h"
 #include "cli/command_table.h"
 
@@ -48,10 +49,7 @@ std::vector<OperandPosition> operand_positions() {
 }
 
 std::string spaced_choices(const Option& option) {
-  std::string words;
-  for (const std::string_view choice : choices(option))
-    words += join({words.empty() ? "" : " ", choice});
-  return words;
+  return separated(choices(option), " ");
 }
 
 std::string backslashed(std::string_view text, std::string_view special) {
@@ -133,9 +131,7 @@ std::string bash_script() {
   }
   std::string operands;
   for (const OperandPosition& position : operand_positions()) {
-    std::string words;
-    for (const Candidate& candidate : position.words)
-      words += join({words.empty() ? "" : " ", candidate.word});
+    const std::string words = separated(position.words, " ", &Candidate::word);
     operands += join({"    '", position.path, "') words='", words,
                       position.takes_file ? "' files=-f ;;\n" : "' ;;\n"});
   }

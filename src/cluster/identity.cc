@@ -7,6 +7,7 @@
 #include "api/monitoring/certificate_metrics.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "cluster/key_set.h"
 #include "cluster/node_identity.h"
 #include "pki/integrity.h"
 #include "pki/member_name.h"
@@ -14,13 +15,6 @@
 namespace coracle::cluster {
 
 namespace {
-
-Result<> save_pair(KeyStorage storage,
-                   const std::string& path,
-                   const pki::KeyAndCertificate& pair) {
-  TRY(storage.put(path + ".key", pair.key_pem));
-  return storage.put(path + ".crt", pair.certificate_pem);
-}
 
 // One that could not be kept, as on a full disk, serves all the same and is made again at the next
 // start.

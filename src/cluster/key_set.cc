@@ -32,14 +32,9 @@ struct Directory {
   Wall now;
 };
 
-Result<> put_pair(KeyStorage storage, const std::string& path, const pki::KeyAndCertificate& pair) {
-  TRY(storage.put(path + ".key", pair.key_pem));
-  return storage.put(path + ".crt", pair.certificate_pem);
-}
-
 Result<> put_set(KeyStorage storage, const std::string& directory, const KeySet& keys) {
-  TRY(put_pair(storage, directory + "/ca", keys.ca));
-  TRY(put_pair(storage, directory + "/peer-ca", keys.peer_ca));
+  TRY(save_pair(storage, directory + "/ca", keys.ca));
+  TRY(save_pair(storage, directory + "/peer-ca", keys.peer_ca));
   return storage.put(join({directory, kTokenKeyFile}), keys.service_account_key);
 }
 
@@ -143,7 +138,7 @@ Result<pki::KeyAndCertificate> renewed(const Directory& in,
   options.not_after = std::max(options.not_after, facts.not_after);
   const std::string public_key = TRY(pki::public_key_pem(own.key_pem, in.random));
   own.certificate_pem = TRY(pki::certify(options, public_key, own, in.random));
-  if (const Result<> saved = put_pair(in.storage, path, own); !saved)
+  if (const Result<> saved = save_pair(in.storage, path, own); !saved)
     LOG(kError, "daemon: cannot save the certificate", kv("path", path),
         kv("error", saved.error().message));
   LOG(kInfo, "daemon: cluster CA renewed", kv("path", path),
@@ -157,7 +152,7 @@ Result<pki::KeyAndCertificate> load_authority(const Directory& in, std::string_v
   if (stored) return renewed(in, std::move(*stored), path);
   if (!may_create(in, stored.error())) return stored;
   pki::KeyAndCertificate made = TRY(make_authority(name, in.random, in.now));
-  TRY(put_pair(in.storage, path, made));
+  TRY(save_pair(in.storage, path, made));
   LOG(kInfo, "daemon: cluster CA created", kv("path", path));
   return made;
 }
@@ -264,6 +259,13 @@ Result<> check_key_files(const std::map<std::string, std::string>& files, port::
   for (const std::string name : {"ca", "peer-ca"})
     TRY(check_authority(name, {text(name + ".key"), text(name + ".crt")}, random));
   return check_key_text("service-account.key", text("service-account.key"), random);
+}
+
+Result<> save_pair(KeyStorage storage,
+                   const std::string& path,
+                   const pki::KeyAndCertificate& pair) {
+  TRY(storage.put(path + ".key", pair.key_pem));
+  return storage.put(path + ".crt", pair.certificate_pem);
 }
 
 Result<> save_shared_keys(const std::string& directory,

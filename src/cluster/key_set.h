@@ -49,6 +49,7 @@ Result<SharedKeys> load_shared_keys(const std::string& directory,
                                     Wall now);
 // The same checks for the contents of pki/ by file name, as a backup holds them.
 Result<> check_key_files(const std::map<std::string, std::string>& files, port::Random& random);
+Result<> save_pair(KeyStorage storage, const std::string& path, const pki::KeyAndCertificate& pair);
 // Replaces all files, as on a server that joins.
 Result<> save_shared_keys(const std::string& directory, const SharedKeys& keys, KeyStorage storage);
 

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "base/separated.h"
 #include "config/config_files.h"
 #include "config/ip6_defaults.h"
 #include "config/k3s_options.h"
@@ -212,10 +213,7 @@ Result<Arguments> read_arguments(std::span<const std::string> arguments,
 
 Result<> refuse_skipped_keys(const Config& config) {
   if (config.skipped.empty()) return {};
-  std::string lines;
-  for (const std::string& why : config.skipped)
-    lines += join({lines.empty() ? "" : "\n", why});
-  return fail(Code::kBadRequest, lines);
+  return fail(Code::kBadRequest, separated(config.skipped, "\n"));
 }
 
 }  // namespace coracle

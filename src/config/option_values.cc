@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/separated.h"
 
 namespace coracle {
 
@@ -23,10 +24,7 @@ std::string public_value(const Config& config, const Option& option) {
     if (option.name.ends_with(suffix) && option.type != OptionType::kSwitch)
       return std::string(kHiddenValue);
   }
-  std::string text;
-  for (const std::string& value : option_values(config, option))
-    text += join({text.empty() ? "" : ",", value});
-  return text;
+  return separated(option_values(config, option), ",");
 }
 
 }  // namespace coracle

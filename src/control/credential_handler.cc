@@ -7,6 +7,7 @@
 #include "api/credential_records.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/separated.h"
 #include "cluster/node_identity.h"
 #include "cluster/rotation/server_records.h"
 #include "cluster/tokens/bootstrap_token.h"
@@ -25,13 +26,6 @@ std::vector<api::UserRecord> list_users(const api::State& state) {
     users.push_back(api::read_user_record(api::parse_record(each, tree)));
   }
   return users;
-}
-
-std::string listed(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names)
-    text += join({text.empty() ? "" : ",", name});
-  return text;
 }
 
 }  // namespace
@@ -261,7 +255,7 @@ std::string CredentialHandler::Command::credential_table() const {
   for (const api::UserRecord& user : list_users(context_.store)) {
     for (const api::UserRecord::Certificate& each : user.certificates) {
       text += row(each.serial.substr(0, kCredentialIdLength), user.name,
-                  each.groups.empty() ? "-" : listed(each.groups), rfc3339(each.expires),
+                  each.groups.empty() ? "-" : separated(each.groups, ","), rfc3339(each.expires),
                   state_of(each, pins));
     }
     if (user.unlisted_revoked) text += row("(unlisted)", user.name, "-", "-", "revoked");
@@ -289,8 +283,8 @@ std::string CredentialHandler::Command::rotation_status() const {
   }
   std::string text =
       join({"rotation: ", cluster::phase_name(record.phase), "\ntrusted CAs: ", pins, "\n"});
-  if (!servers.empty()) text += join({"waiting for servers: ", listed(servers), "\n"});
-  if (!agents.empty()) text += join({"waiting for agents: ", listed(agents), "\n"});
+  if (!servers.empty()) text += join({"waiting for servers: ", separated(servers, ","), "\n"});
+  if (!agents.empty()) text += join({"waiting for agents: ", separated(agents, ","), "\n"});
   return text;
 }
 

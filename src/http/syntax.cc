@@ -180,6 +180,11 @@ std::string percent_encode(std::string_view text) {
   return out;
 }
 
+bool is_at_or_below(std::string_view path, std::string_view root) {
+  if (!path.starts_with(root)) return false;
+  return path.size() == root.size() || path[root.size()] == '/';
+}
+
 std::string_view status_phrase(int status) {
   struct Row {
     int status;
@@ -244,6 +249,10 @@ std::optional<Wall> parse_http_date(std::string_view text) {
   const size_t month = at / 3 + 1;
   return parse_rfc3339(join({words[3], month < 10 ? "-0" : "-", std::to_string(month), "-",
                              words[1], "T", words[4], "Z"}));
+}
+
+bool is_redirect(int status) {
+  return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
 }
 
 bool has_body(int status) {

@@ -28,10 +28,12 @@ struct Target {
   std::string query;
 };
 Result<Target> parse_target(std::string_view target);
+bool is_at_or_below(std::string_view path, std::string_view root);
 
 std::string_view status_phrase(int status);
 std::string http_date(Wall at);                              // Mon, 02 Jan 2006 15:04:05 GMT
 std::optional<Wall> parse_http_date(std::string_view text);  // only in that form
 bool has_body(int status);                                   // 1xx, 204 and 304 have none
+bool is_redirect(int status);                                // one whose Location a client follows
 
 }  // namespace coracle::http

@@ -7,6 +7,7 @@
 #include "api/credential_records.h"
 #include "api/monitoring/review_kinds.h"
 #include "base/bytes.h"
+#include "base/separated.h"
 #include "pki/digest.h"
 #include "streams/agent_sessions.h"
 
@@ -42,9 +43,7 @@ std::string_view api_verb(const http::Request& request) {
 Error forbidden(const http::Request& request, std::string_view user) {
   json::Tree tree;
   const Result<json::Node> parsed = tree.parse(user);
-  std::string tried;
-  for (const std::string_view each : subresources_of(request.path))
-    tried += join({tried.empty() ? "" : " ", each});
+  const std::string tried = separated(subresources_of(request.path), " ");
   return fail(Code::kForbidden,
               join({"Forbidden (user=", parsed ? (*parsed)["username"].string() : "", ", verb=",
                     api_verb(request), ", resource=nodes, subresource(s)=[", tried, "])"}));

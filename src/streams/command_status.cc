@@ -2,6 +2,7 @@
 #include "streams/command_status.h"
 
 #include "base/bytes.h"
+#include "base/separated.h"
 #include "json/writer.h"
 
 namespace coracle::streams {
@@ -24,9 +25,7 @@ Verdict judge(const port::CommandEnd& end, const std::vector<std::string>& words
     verdict.code = 500;
     return verdict;
   }
-  std::string all;
-  for (const std::string& word : words)
-    all += (all.empty() ? "" : " ") + word;
+  const std::string all = separated(words, " ");
   verdict.cause = std::to_string(end.exit_code);
   verdict.cause_type = "ExitCode";
   verdict.reason = "NonZeroExitCode";

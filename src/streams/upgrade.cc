@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/pieces.h"
+#include "base/separated.h"
 #include "http/websocket.h"
 
 namespace coracle::streams {
@@ -30,9 +31,7 @@ Result<std::string_view> choose(const std::vector<std::string_view>& offered,
     const auto found = std::ranges::find(known, each);
     if (found != known.end()) return *found;
   }
-  std::string all;
-  for (const std::string_view each : offered)
-    all += join({all.empty() ? "" : ", ", each});
+  const std::string all = separated(offered, ", ");
   return fail(
       Code::kForbidden,
       join({"unable to upgrade: unable to negotiate protocol: client supports [", all, "]"}));

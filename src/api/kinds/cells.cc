@@ -6,17 +6,6 @@
 #include "api/selector.h"
 
 namespace coracle::api {
-namespace {
-
-std::string joined_members(json::Node list, std::string_view member) {
-  std::string text;
-  for (json::Node entry : list)
-    add_listed(text, entry[member].string());
-  return text;
-}
-
-}  // namespace
-
 std::string time_since(json::Node time, Wall now) {
   const std::optional<Wall> at = parse_rfc3339(time.string());
   return at ? human_duration(now - *at) : "<unknown>";
@@ -46,11 +35,32 @@ void add_listed(std::string& list, std::string_view item) {
   list.append(item);
 }
 
+std::string joined_members(json::Node list, std::string_view member) {
+  std::string text;
+  for (json::Node entry : list)
+    add_listed(text, entry[member].string());
+  return text;
+}
+
 std::string listed(json::Node strings) {
   std::string text;
   for (const json::Node each : strings)
     add_listed(text, each.string());
   return text.empty() ? std::string("<none>") : text;
+}
+
+void phase_cell(json::Node object, Wall, json::Writer& out) {
+  if (object["metadata"]["deletionTimestamp"]) return out.value("Terminating");
+  out.value(object["status"]["phase"].string());
+}
+
+void attributes_class_cell(json::Node object, Wall, json::Writer& out) {
+  out.value(object["spec"]["volumeAttributesClassName"].string("<unset>"));
+}
+
+void ready_replicas_cell(json::Node object, Wall, json::Writer& out) {
+  out.value(join({std::to_string(object["status"]["readyReplicas"].integer()), "/",
+                  std::to_string(object["spec"]["replicas"].integer())}));
 }
 
 void age_cell(json::Node object, Wall now, json::Writer& out) {

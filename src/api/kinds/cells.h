@@ -19,7 +19,8 @@ std::string shown_and_more(std::string_view shown, size_t count, size_t most);
 inline constexpr size_t kShownMax = 3;
 // The same for a comma-separated list under construction.
 void add_listed(std::string& list, std::string_view item);
-std::string listed(json::Node strings);  // "a,b", or "<none>"
+std::string joined_members(json::Node list, std::string_view member);  // of each entry: "a,b"
+std::string listed(json::Node strings);                                // "a,b", or "<none>"
 
 // A path of member names as a template argument: text_at<"spec.provisioner">.
 template <size_t N>
@@ -59,6 +60,14 @@ constexpr Column number_column(std::string_view name, Cell cell, bool wide = fal
 void age_cell(json::Node object, Wall now, json::Writer& out);
 inline constexpr Column kAgeColumn{
     .name = "Age", .cell = age_cell, .description = "Time since the object was created."};
+
+// Of volumes and claims.
+void phase_cell(json::Node object, Wall now, json::Writer& out);
+void attributes_class_cell(json::Node object, Wall now, json::Writer& out);
+
+void ready_replicas_cell(json::Node object, Wall now, json::Writer& out);
+inline constexpr Column kReadyReplicasColumn{
+    .name = "Ready", .cell = ready_replicas_cell, .description = "Ready and wanted Pods."};
 
 // Of objects with a Pod template under spec.template.
 void template_containers_cell(json::Node object, Wall now, json::Writer& out);

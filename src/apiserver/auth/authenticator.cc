@@ -7,6 +7,7 @@
 #include "apiserver/pipeline.h"
 #include "base/bytes.h"
 #include "budget/refusals.h"
+#include "http/syntax.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -26,11 +27,6 @@ std::string_view bearer_of(std::string_view header) {
   return trim(header.substr(kBearer.size()));
 }
 
-bool below(std::string_view path, std::string_view root) {
-  if (!path.starts_with(root)) return false;
-  return path.size() == root.size() || path[root.size()] == '/';
-}
-
 class KeyWait final : public Pending, public api::IdTokens::KeyWaiter {
  public:
   KeyWait(Pipeline& pipeline, Exchange& exchange) : pipeline_(pipeline), exchange_(exchange) {}
@@ -48,8 +44,8 @@ class KeyWait final : public Pending, public api::IdTokens::KeyWaiter {
 }  // namespace
 
 bool is_public_path(std::string_view path) {
-  return below(path, "/livez") || below(path, "/readyz") || below(path, "/healthz") ||
-         path == "/version" || path == "/version/";
+  return http::is_at_or_below(path, "/livez") || http::is_at_or_below(path, "/readyz") ||
+         http::is_at_or_below(path, "/healthz") || path == "/version" || path == "/version/";
 }
 
 Result<> Authenticator::check_certificate(const http::PeerIdentity& peer) {

@@ -6,6 +6,7 @@
 #include "backup/restore/restored_keys.h"
 #include "base/bytes.h"
 #include "base/search.h"
+#include "base/separated.h"
 #include "cluster/agent_identity.h"
 #include "cluster/cluster_files.h"
 #include "cluster/join/former_cluster.h"
@@ -83,9 +84,7 @@ std::string effect_on(std::vector<port::Endpoint> servers, port::Links& links, b
       std::erase_if(servers,
                     [&](const auto& each) { return parse_ip(each.host) == own.address.address; });
   }
-  std::string former_servers;
-  for (const port::Endpoint& server : servers)
-    former_servers += join({former_servers.empty() ? "" : ", ", endpoint_text(server)});
+  const std::string former_servers = separated(servers, ", ", endpoint_text);
   if (former_servers.empty()) return {};
   return join(
       {"once started, this server stops the former servers (", former_servers, ")",

@@ -6,6 +6,7 @@
 #include "api/credential_records.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/separated.h"
 #include "cluster/instance_book.h"
 #include "pki/envelope.h"
 
@@ -22,13 +23,6 @@ constexpr size_t kAnnotatingMax = 16;
 
 std::string pin_of(const KeySet& keys) {
   return bundle_pins(keys.ca.certificate_pem);
-}
-
-std::string listed(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names)
-    text += join({text.empty() ? "" : ", ", name});
-  return text;
 }
 
 }  // namespace
@@ -81,14 +75,14 @@ Result<> CaRotation::finish(RotationRecord& record, bool force) const {
   std::vector<std::string> behind = record.behind(members, record.phase);
   if (record.phase != Phase::kOverlap)
     return fail(Code::kConflict,
-                join({"the overlap has not begun: waiting for server ", listed(behind),
+                join({"the overlap has not begun: waiting for server ", separated(behind, ", "),
                       "; start it, upgrade it, or remove it with `coracle member remove`"}));
   for (const api::ObjectRef& node : nodes_behind(record))
     behind.emplace_back(node->name());
   if (!api::for_each(context_.store, api::kNode, {}, [](const api::ObjectRef&) {}))
     behind.emplace_back("a Node that cannot be read");
   if (!behind.empty() && !force)
-    return fail(Code::kConflict, join({"not renewed yet: ", listed(behind),
+    return fail(Code::kConflict, join({"not renewed yet: ", separated(behind, ", "),
                                        "; wait for them, or add --force: agents among them must "
                                        "then join again with a new token"}));
   record.phase = Phase::kFinishing;

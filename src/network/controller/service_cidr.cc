@@ -18,17 +18,13 @@ namespace {
 
 constexpr std::string_view kRangeFinalizer = "networking.k8s.io/service-cidr-finalizer";
 
-bool covers(const std::vector<Cidr>& ranges, const Ip& address) {
-  return std::ranges::any_of(ranges, [&](const Cidr& each) { return each.contains(address); });
-}
-
 std::vector<Ip> service_addresses_in(const Now& now, const std::vector<Cidr>& ranges) {
   std::vector<Ip> found;
   api::for_each(now.state, api::kService, {}, [&](const api::ObjectRef& service) {
     json::Tree tree;
     for (const json::Node each : api::parse_part(*service, {"spec", "clusterIPs"}, tree)) {
       if (const std::optional<Ip> address = parse_ip(each.string());
-          address && covers(ranges, *address))
+          address && api::is_within(ranges, *address))
         found.push_back(*address);
     }
   });
@@ -47,7 +43,8 @@ bool is_needed(const Now& now, const Parsed& range) {
     for (const Cidr& each : api::service_cidr_ranges(other.node))
       others.push_back(each);
   });
-  return std::ranges::any_of(used, [&](const Ip& address) { return !covers(others, address); });
+  return std::ranges::any_of(used,
+                             [&](const Ip& address) { return !api::is_within(others, address); });
 }
 
 std::string node_inside(const Now& now, const std::vector<Cidr>& ranges) {
@@ -56,7 +53,7 @@ std::string node_inside(const Now& now, const std::vector<Cidr>& ranges) {
     const Parsed node = parse(object);
     for (const json::Node each : node.node["status"]["addresses"]) {
       const std::optional<Ip> address = parse_ip(each["address"].string());
-      if (found.empty() && address && covers(ranges, *address))
+      if (found.empty() && address && api::is_within(ranges, *address))
         found =
             join({"the range holds the address ", address->text(), " of node ", object->name()});
     }

@@ -7,6 +7,7 @@
 
 #include "api/quantity.h"
 #include "base/bytes.h"
+#include "base/separated.h"
 
 namespace coracle::node {
 
@@ -25,10 +26,7 @@ constexpr std::array<SignalName, kSignals> kNames = {{{"memory.available", "memo
                                                       {"pid.available", "pids"}}};
 
 std::string known_signals() {
-  std::string names;
-  for (const SignalName& name : kNames)
-    names += join({names.empty() ? "" : ", ", name.signal});
-  return names;
+  return separated(kNames, ", ", &SignalName::signal);
 }
 
 Result<Threshold> parse_one(std::string_view text) {

@@ -22,10 +22,6 @@ constexpr std::string_view scheme_of(Way way) {
   return way == Way::kHttps ? "https://" : "http://";
 }
 
-bool is_redirect(int status) {
-  return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
-}
-
 std::string_view location_of(const std::vector<http::Header>& headers) {
   for (const http::Header& header : headers) {
     if (header.name == "location") return header.value;
@@ -110,7 +106,7 @@ void HttpAttempt::ask() {
 
 void HttpAttempt::on_head(int status, const std::vector<http::Header>& headers) {
   const std::string_view location = location_of(headers);
-  if (is_redirect(status) && !location.empty() && follow(deed_, location)) {
+  if (http::is_redirect(status) && !location.empty() && follow(deed_, location)) {
     if (clients_.size() == kRedirectsMax) return fail("stopped after 10 redirects");
     clients_.back()->close();
     return ask();

@@ -115,13 +115,8 @@ constexpr Message kDeploymentMessage{
     "io.k8s.api.apps.v1.Deployment", kDeploymentFields,
     "Deployment keeps a set of equal Pods running and rolls out changes of their template."};
 
-void ready_cell(json::Node deployment, Wall, json::Writer& out) {
-  out.value(join({std::to_string(deployment["status"]["readyReplicas"].integer()), "/",
-                  std::to_string(deployment["spec"]["replicas"].integer())}));
-}
-
 constexpr Column kColumns[] = {
-    {.name = "Ready", .cell = ready_cell, .description = "Ready and wanted Pods."},
+    kReadyReplicasColumn,
     {.name = "Up-to-date",
      .cell = number_at<"status.updatedReplicas">,
      .type = "integer",

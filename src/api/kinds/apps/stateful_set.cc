@@ -123,13 +123,8 @@ constexpr Message kStatefulSetMessage{
     "io.k8s.api.apps.v1.StatefulSet", kStatefulSetFields,
     "StatefulSet keeps numbered Pods running, each with its own name and storage."};
 
-void ready_cell(json::Node set, Wall, json::Writer& out) {
-  out.value(join({std::to_string(set["status"]["readyReplicas"].integer()), "/",
-                  std::to_string(set["spec"]["replicas"].integer())}));
-}
-
 constexpr Column kColumns[] = {
-    {.name = "Ready", .cell = ready_cell, .description = "Ready and wanted Pods."},
+    kReadyReplicasColumn,
     kAgeColumn,
     kTemplateContainersColumn,
     kTemplateImagesColumn,

@@ -80,11 +80,8 @@ void last_cell(json::Node object, Wall now, json::Writer& out) {
 }
 
 std::string joined_containers(json::Node object, std::string_view member) {
-  std::string text;
-  for (const json::Node container :
-       object["spec"]["jobTemplate"]["spec"]["template"]["spec"]["containers"])
-    add_listed(text, container[member].string());
-  return text;
+  return joined_members(object["spec"]["jobTemplate"]["spec"]["template"]["spec"]["containers"],
+                        member);
 }
 
 void selector_cell(json::Node object, Wall, json::Writer& out) {

@@ -315,29 +315,20 @@ void modes_cell(json::Node volume, Wall, json::Writer& out) {
   out.value(access_modes_text(volume["spec"]["accessModes"]));
 }
 
-void status_cell(json::Node volume, Wall, json::Writer& out) {
-  if (volume["metadata"]["deletionTimestamp"]) return out.value("Terminating");
-  out.value(volume["status"]["phase"].string());
-}
-
 void claim_cell(json::Node volume, Wall, json::Writer& out) {
   const json::Node claim = volume["spec"]["claimRef"];
   if (!claim) return out.value("");
   out.value(join({claim["namespace"].string(), "/", claim["name"].string()}));
 }
 
-void attributes_cell(json::Node volume, Wall, json::Writer& out) {
-  out.value(volume["spec"]["volumeAttributesClassName"].string("<unset>"));
-}
-
 constexpr Column kColumns[] = {
     text_column("Capacity", text_at<"spec.capacity.storage">),
     text_column("Access Modes", modes_cell),
     text_column("Reclaim Policy", text_at<"spec.persistentVolumeReclaimPolicy">),
-    text_column("Status", status_cell),
+    text_column("Status", phase_cell),
     text_column("Claim", claim_cell),
     text_column("StorageClass", text_at<"spec.storageClassName">),
-    text_column("VolumeAttributesClass", attributes_cell),
+    text_column("VolumeAttributesClass", attributes_class_cell),
     text_column("Reason", text_at<"status.reason">),
     kAgeColumn,
     text_column("VolumeMode", text_at<"spec.volumeMode">, true),

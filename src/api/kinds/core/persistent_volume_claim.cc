@@ -59,11 +59,6 @@ constexpr Field kPersistentVolumeClaimFields[] = {
     object("status", 3, kPersistentVolumeClaimStatus).about("What storage was given."),
 };
 
-void status_cell(json::Node claim, Wall, json::Writer& out) {
-  if (claim["metadata"]["deletionTimestamp"]) return out.value("Terminating");
-  out.value(claim["status"]["phase"].string());
-}
-
 void capacity_cell(json::Node claim, Wall, json::Writer& out) {
   const bool bound = !claim["spec"]["volumeName"].string().empty();
   out.value(bound ? claim["status"]["capacity"]["storage"].string() : "");
@@ -80,21 +75,17 @@ void class_cell(json::Node claim, Wall, json::Writer& out) {
   out.value(old.empty() ? claim["spec"]["storageClassName"].string() : old);
 }
 
-void attributes_cell(json::Node claim, Wall, json::Writer& out) {
-  out.value(claim["spec"]["volumeAttributesClassName"].string("<unset>"));
-}
-
 void mode_cell(json::Node claim, Wall, json::Writer& out) {
   out.value(claim["spec"]["volumeMode"].string("<unset>"));
 }
 
 constexpr Column kColumns[] = {
-    text_column("Status", status_cell),
+    text_column("Status", phase_cell),
     text_column("Volume", text_at<"spec.volumeName">),
     text_column("Capacity", capacity_cell),
     text_column("Access Modes", modes_cell),
     text_column("StorageClass", class_cell),
-    text_column("VolumeAttributesClass", attributes_cell),
+    text_column("VolumeAttributesClass", attributes_class_cell),
     kAgeColumn,
     text_column("VolumeMode", mode_cell, true),
 };

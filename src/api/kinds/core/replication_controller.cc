@@ -75,21 +75,14 @@ constexpr Column kColumns[] = {
     text_column("Selector", selector_cell, true),
 };
 
-std::string joined(json::Node list, std::string_view member) {
-  std::string text;
-  for (const json::Node each : list)
-    add_listed(text, each[member].string());
-  return text;
-}
-
 constexpr Column kTemplateColumns[] = {
     text_column("Containers",
                 [](json::Node o, Wall, json::Writer& out) {
-                  out.value(joined(o["template"]["spec"]["containers"], "name"));
+                  out.value(joined_members(o["template"]["spec"]["containers"], "name"));
                 }),
     text_column("Images",
                 [](json::Node o, Wall, json::Writer& out) {
-                  out.value(joined(o["template"]["spec"]["containers"], "image"));
+                  out.value(joined_members(o["template"]["spec"]["containers"], "image"));
                 }),
     text_column("Pod Labels",
                 [](json::Node o, Wall, json::Writer& out) {

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/bytes.h"
+#include "http/syntax.h"
 #include "image/api/string_list.h"
 #include "image/node/registry/registry_response.h"
 #include "image/node/registry/response_body.h"
@@ -16,10 +17,6 @@ constexpr size_t kBusyRetriesMax = 3;
 constexpr Duration kBusyWaitMax = seconds(30);  // in all; a longer wait is the caller's back-off
 constexpr size_t kSmallBodyBytesMax = 256 * 1024;
 constexpr size_t kPemBytesMax = 4 * 1024 * 1024;
-
-bool is_redirect(int status) {
-  return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
-}
 
 bool is_busy(int status) {
   return status == 429 || status == 500 || status == 502 || status == 503 || status == 504;
@@ -213,7 +210,7 @@ Result<RegistrySession::Response> RegistrySession::send_authorized(http::ClientR
     request.headers.resize(own_headers);
     if (is_known) request.headers.push_back({"Authorization", known->second.header});
     http::ResponseHead head = TRY(send(request));
-    if (is_redirect(head.status)) {
+    if (http::is_redirect(head.status)) {
       request.url = TRY(redirect_target(request.url, head));
       ++redirects;
       continue;
@@ -292,7 +289,7 @@ Result<BearerToken> RegistrySession::fetch_token(http::ClientRequest request) {
     http::ResponseHead head = TRY(send(request));
     if (head.status / 100 == 2)
       return parse_token_response(TRY(read_document(head, kSmallBodyBytesMax)));
-    if (!is_redirect(head.status)) return status_error({std::move(head), request.url});
+    if (!http::is_redirect(head.status)) return status_error({std::move(head), request.url});
     http::Url next = TRY(redirect_target(request.url, head));
     if (next.origin() != request.url.origin()) request = {};
     request.url = std::move(next);

@@ -2,6 +2,7 @@
 #include "image/node/store/lower_directories.h"
 
 #include "base/bytes.h"
+#include "base/separated.h"
 #include "image/api/string_list.h"
 
 namespace coracle::node {
@@ -33,10 +34,7 @@ Result<std::string> lower_directories(port::Disk& disk,
       distinct[i] = join({relative, "/", std::to_string(i)});
     }
   }
-  std::string option;
-  for (const std::string& path : distinct)
-    option += join({option.empty() ? "" : ":", path});
-  return option;
+  return separated(distinct, ":");
 }
 
 }  // namespace coracle::node

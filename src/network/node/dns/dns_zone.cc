@@ -5,6 +5,7 @@
 
 #include "api/network/service_ranges.h"
 #include "base/bytes.h"
+#include "base/separated.h"
 #include "network/api/added_pod_ranges.h"
 #include "network/node/proxy/plan.h"
 
@@ -380,10 +381,7 @@ DnsZone::Found DnsZone::find_reverse(const Ip& address, bool is_outside) {
   }
   for (const DnsHost& host : options_.hosts) {
     if (host.address != address) continue;
-    std::string name;
-    for (const std::string& label : host.name)
-      name += join({name.empty() ? "" : ".", label});
-    found.add(dns_type::kPtr, wire_name(name));
+    found.add(dns_type::kPtr, wire_name(separated(host.name, ".")));
   }
   return found;
 }

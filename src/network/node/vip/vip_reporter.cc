@@ -3,6 +3,7 @@
 
 #include "api/skim.h"
 #include "base/bytes.h"
+#include "base/separated.h"
 
 namespace coracle::proxy {
 
@@ -31,10 +32,7 @@ void VipReporter::on_change(const api::Change& change) {
 }
 
 std::string VipReporter::value() const {
-  std::string text;
-  for (const Ip& address : held_)
-    text += join({text.empty() ? "" : ",", address.text()});
-  return text;
+  return separated(held_, ",", &Ip::text);
 }
 
 bool VipReporter::needs_write() const {
