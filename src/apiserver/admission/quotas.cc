@@ -147,9 +147,20 @@ class Difference {
 }  // namespace
 
 void Quotas::start() {
+  const Result<uint64_t> stored = store_.count(api::storage_prefix(api::kResourceQuota), {});
+  // The count leaves out those that damage has removed.
+  may_have_quotas_ = !stored || *stored > 0 ||
+                     !api::for_each(store_, api::kResourceQuota, {}, [](const api::ObjectRef&) {});
+  subscription_ += store_.subscribe({this, &Quotas::on_change});
+}
+
+// False if it is unknown which quotas the namespace has.
+bool Quotas::load(std::string_view ns) {
+  if (namespaces_.contains(ns)) return true;
   is_listed_ = true;
-  store_.list(api::kResourceQuota, {}, *this);
-  if (!std::exchange(started_, true)) subscription_ += store_.subscribe({this, &Quotas::on_change});
+  store_.list(api::kResourceQuota, ns, *this);
+  if (!is_listed_) namespaces_.erase(std::string(ns));
+  return is_listed_;
 }
 
 bool Quotas::visit(const api::ObjectRef& quota) {
@@ -168,13 +179,14 @@ void Quotas::on_unreadable(std::string_view key) {
 void Quotas::on_quota(const api::Change& change) {
   const api::Object& quota = *change.after;
   const auto found = namespaces_.find(quota.ns());
+  may_have_quotas_ = true;
+  if (found == namespaces_.end()) return;
   if (change.type == api::ChangeType::kDeleted) {
-    if (found == namespaces_.end()) return;
     found->second.erase(std::string(quota.name()));
     if (found->second.empty()) namespaces_.erase(found);
     return;
   }
-  Count& count = namespaces_[std::string(quota.ns())][std::string(quota.name())];
+  Count& count = found->second[std::string(quota.name())];
   if (!change.before) return;
   json::Tree now;
   json::Tree before;
@@ -268,8 +280,8 @@ Result<> Quotas::check(Request& request, json::Node quota, Count& counted) const
 }
 
 Result<> Quotas::admit(const Parts& parts, Request& request) {
-  if (started_ && !is_listed_) start();
-  if (started_ && !is_listed_ && may_use_more(request))
+  if (!may_have_quotas_ || request.ns.empty()) return {};
+  if (!load(request.ns) && may_use_more(request))
     return forbidden(request, api::damaged_guard(api::kResourceQuota, {}).message);
   const auto found = namespaces_.find(request.ns);
   const bool counts = request.subresource == api::Subresource::kNone ||

@@ -36,6 +36,7 @@ class Quotas final : api::Visitor {
   };
   using Counts = std::map<std::string, Count, std::less<>>;  // by the quota's name
 
+  bool load(std::string_view ns);
   void on_change(const api::Change& change);
   bool visit(const api::ObjectRef& quota) override;
   void on_unreadable(std::string_view key) override;
@@ -47,9 +48,9 @@ class Quotas final : api::Visitor {
 
   store::Store& store_;
   port::Clock& clock_;
-  bool started_ = false;
-  bool is_listed_ = false;                                 // The names of all quotas are known.
-  std::map<std::string, Counts, std::less<>> namespaces_;  // those that have quotas
+  bool may_have_quotas_ = false;  // Without any, a write does not ask the store for them.
+  bool is_listed_ = false;        // The last load() has found all names.
+  std::map<std::string, Counts, std::less<>> namespaces_;  // with quotas, once a write has asked
   Handle subscription_;
 };
 

@@ -26,6 +26,19 @@ TEST_F(QuotaCountsTest, WhatExistedBeforeTheStartCountsOnceWithoutBeingRead) {
   }
 }
 
+TEST_F(QuotaCountsTest, QuotasAreReadOnlyWhenTheirNamespaceIsWrittenTo) {
+  for (int i = 0; i < 20; ++i)
+    state.put(api::kResourceQuota, join({"other", std::to_string(i), "/q"}), "spec: {}");
+  state.put(api::kResourceQuota, "ns/old", "spec: {hard: {secrets: 0}}");
+  state.reads = 0;
+  Quotas restarted(state, clock);
+  restarted.start();
+  EXPECT_EQ(state.reads, 0);
+  state.put(api::kResourceQuota, "ns/new", "spec: {hard: {secrets: 9}}");
+  creating(api::kSecret);
+  expect(restarted.admit(parts, *request), "exceeded quota: old");
+}
+
 TEST_F(QuotaCountsTest, OnlyPodsInScopeCountAndTheyAreReadOnce) {
   const char* quota = "spec: {hard: {pods: 2}, scopes: [Terminating]}";
   const char* covered = "spec: {activeDeadlineSeconds: 1}";
